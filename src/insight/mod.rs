@@ -59,6 +59,7 @@ mod renewal;
 pub(crate) mod revisions;
 mod runs;
 pub(crate) mod scaffold;
+mod secret_path;
 pub(crate) mod status;
 pub(crate) mod suggestion;
 mod superseded;
@@ -73,5 +74,16 @@ pub(crate) mod volumes;
 pub use crate::compat::insight::root::*;
 pub use level::Level;
 pub use volumes::backup;
-pub(crate) use volumes::storage_path::stuck_path;
 pub use volumes::storage_path::{Stage, StageStatus, storage_path};
+
+/// Returns the named stages of the volume or the Secret that a diagnosis finds stuck, or nothing.
+pub(crate) fn stuck_path(
+    inventory: &crate::inventory::Inventory,
+    diagnosis: &diagnosis::Diagnosis,
+) -> Vec<(&'static str, StageStatus)> {
+    let of_volume = volumes::storage_path::stuck_path(inventory, diagnosis);
+    if !of_volume.is_empty() {
+        return of_volume;
+    }
+    secret_path::stuck_path(inventory, diagnosis).unwrap_or_default()
+}

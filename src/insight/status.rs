@@ -388,6 +388,8 @@ impl ConditionEntry<'_> {
         let negative =
             NEGATIVE.iter().any(|end| self.kind.ends_with(end)) && !is_negated(self.kind);
         match (self.kind, self.status, self.reason) {
+            // An ExternalSecret that has found no Secret to merge into
+            ("Ready", True, "SecretMissing") => Verdict::Bad,
             (_, True, _) if positive => Verdict::Good,
             (_, False, _) if negative => Verdict::Good,
             // Nothing is degraded on purpose, whatever else the reason lists.

@@ -69,7 +69,7 @@ fn of_ingress(ingress: &Ingress) -> Vec<ServedUrl> {
 }
 
 /// Whether the name in a certificate covers a host. A wildcard stands for exactly one label.
-fn covers(name: &str, host: &str) -> bool {
+pub(super) fn covers(name: &str, host: &str) -> bool {
     let parents = name.strip_prefix("*.").zip(host.split_once('.'));
     name.eq_ignore_ascii_case(host)
         || parents.is_some_and(|(domain, (_, parent))| domain.eq_ignore_ascii_case(parent))

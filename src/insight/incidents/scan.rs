@@ -20,6 +20,7 @@ use crate::{
             is_shipped,
         },
         pve_health::{HostFault, is_failed_backup},
+        secret_path,
         symptoms::{Symptom, symptoms},
     },
 };
@@ -330,8 +331,14 @@ fn symptom_from_diagnosis(object: ObjectRef, diagnosis: &Diagnosis) -> Symptom {
     let carries_traffic = matches!(&*object.kind, "Service" | "Ingress" | "Gateway")
         || object.kind.ends_with("Route");
     let is_workload = matches!(&*object.kind, "Deployment" | "StatefulSet" | "DaemonSet");
-    let is_critical = carries_traffic && confidence >= confidence::SUPPORTED
+    let is_down = carries_traffic && confidence >= confidence::SUPPORTED
         || is_workload && confidence >= confidence::CONFIRMED;
+    // It may work with the old Secret. The writer's own symptom says how urgent that is.
+    let is_user_of_writer = (is_workload || object.kind == "Ingress")
+        && diagnosis
+            .first()
+            .is_some_and(|cause| secret_path::writer_behind(&object, cause).is_some());
+    let is_critical = is_down && !is_user_of_writer;
     Symptom {
         level: if is_critical {
             Level::Critical

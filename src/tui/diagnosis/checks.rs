@@ -107,8 +107,8 @@ fn stage_style(app: &App, status: StageStatus) -> Style {
     }
 }
 
-/// Renders in one line where a stuck volume has stopped.
-pub(super) fn stuck_volume(app: &App, diagnosis: &Diagnosis) -> Option<Line<'static>> {
+/// Renders in one line where a stuck volume or Secret has stopped.
+pub(super) fn stuck_stages(app: &App, diagnosis: &Diagnosis) -> Option<Line<'static>> {
     let mut spans = Vec::new();
     for (name, status) in stuck_path(&app.inventory, diagnosis) {
         let style = stage_style(app, status);

@@ -11,7 +11,7 @@ use ratatui::{
 use super::{
     affected::blocked_lines,
     cause,
-    checks::{Disclosure, stuck_volume},
+    checks::{Disclosure, stuck_stages},
     healthy::{draw_healthy, unknown},
     parts::{check_sections, display_name, draw_pane},
     state::Guide,
@@ -77,7 +77,7 @@ fn draw_faulty(
     (guide, diagnosis): (&Guide, &Diagnosis),
     offset: &mut usize,
 ) -> usize {
-    let stages = stuck_volume(app, diagnosis);
+    let stages = stuck_stages(app, diagnosis);
     let height = Constraint::Length(1 + u16::from(stages.is_some()));
     let [head, area] = Layout::vertical([height, Constraint::Min(5)]).areas(area);
     let mut lines = vec![headline(app, guide, diagnosis, usize::from(head.width))];

@@ -66,7 +66,7 @@ impl Cluster {
     }
 
     /// A Deployment with its ReplicaSet, its ready pod `NAME-1-a`, and its Service.
-    fn application(self, name: &str, env: Value) -> Self {
+    pub fn application(self, name: &str, env: Value) -> Self {
         let labels = json!({"app": name});
         let spec = json!({"nodeName": "n1", "restartPolicy": "Always", "containers": [{
             "name": "app", "image": "registry.example/app:1", "env": env,

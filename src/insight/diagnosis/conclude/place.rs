@@ -7,7 +7,7 @@ use crate::{
             Cause, Via, causes,
             engine::{context::Context, findings::Finding},
             lookup::{csi_drivers, shares::Share},
-            rules::{messages, openshift::cluster_version::is_shipped},
+            rules::{messages, openshift::cluster_version::is_shipped, secrets::issuance},
         },
         graph::Relation,
     },
@@ -36,6 +36,14 @@ pub(super) fn at_source(cx: &Context<'_>, mut finding: Finding) -> Finding {
         messages::attribute(cx, &mut finding);
     }
     super::route::to_ingress(cx, &mut finding);
+    if let Some(issuer) = issuance::issuer_of_solver(cx, &finding.object) {
+        let remark = format!(
+            "Make the change in the http01 solver of {} {}, which cert-manager generates this object from",
+            issuer.kind, issuer.key.name
+        );
+        finding.facts.insert("remark".into(), remark);
+        finding.object = issuer;
+    }
     let source = match (&*finding.cause, &*finding.runbook) {
         (_, causes::NFS_STALE_HANDLE) => {
             Share::behind(cx.inventory(), &finding.evidence).and_then(|share| {
@@ -217,6 +225,10 @@ fn template_of(
             "spec.template".into()
         }
         ("Job", Object::CronJob(_)) => "spec.jobTemplate".into(),
+        ("Certificate", Object::Ingress(_)) => "spec.tls and the cert-manager annotations".into(),
+        ("ExternalSecret", Object::Custom(owner)) if owner.kind == "ClusterExternalSecret" => {
+            "spec.externalSecretSpec".into()
+        }
         ("DataVolume", Object::Vm(_)) => "spec.dataVolumeTemplates".into(),
         (_, Object::DataVolume(_)) if is_claim => "the storage request".into(),
         (_, Object::Pod(_)) if is_claim => "the ephemeral volumeClaimTemplate".into(),

@@ -9,7 +9,11 @@ use crate::{
     insight::{
         diagnosis::{
             Cause, DiagnosisInput, Evidence, Facts, Fix, Runbook, Via,
-            engine::{context::Context, findings::Finding, placeholders},
+            engine::{
+                context::Context,
+                findings::{Finding, REMAINS},
+                placeholders,
+            },
             logs::gist::gist,
             runbook::{statement::Statements, template::fill},
         },
@@ -52,9 +56,13 @@ pub(super) fn headline(case: &DiagnosisInput<'_>, finding: &Finding) -> Cause {
         )
     };
     let object = object_to_change(case.inventory, finding);
+    let mut title = with_namespace(title, &object);
+    if let Some(remains) = finding.facts.get(REMAINS) {
+        title = format!("{}; {remains}", title.trim_end_matches('.'));
+    }
     Cause {
         id: finding.cause.clone(),
-        title: with_namespace(title, &object),
+        title,
         confidence: finding.confidence,
         object,
         evidence: distinct(finding.evidence.clone()),

@@ -15,10 +15,10 @@ use crate::{
             },
             lookup::conditions,
             rules::{
-                certificate, issuer_backend,
+                backend,
                 network::routes,
                 openshift::{cluster_operator, olm},
-                related,
+                related, secrets,
                 storage::lvms,
                 warnings,
             },
@@ -31,69 +31,35 @@ use crate::{
 /// Examines a custom resource. Returns whether it is failing.
 pub(crate) fn examine(cx: &mut Context<'_>, object: &Arc<Custom>) -> bool {
     let reference = object.reference();
-    let name = reference.short();
-    let is_certificate = object.kind == "Certificate";
-    if is_certificate && certificate::is_being_issued(cx, object) {
-        cx.pass(format!("{name} is being issued"), "Issuing True");
-        return false;
-    }
-    if is_certificate && certificate::is_unattended(cx, object) {
-        cx.fail(
-            format!("{name} is not issued"),
-            "cert-manager has not started to process it",
-        );
-        return true;
+    if let Some(is_failing) = secrets::examine(cx, object) {
+        return is_failing;
     }
     let forwarding = routes::KINDS.contains(&&*object.kind) && routes::custom(cx, object);
     let status = status::of(cx.inventory(), object, cx.case.now);
-    let mut problems = match &status {
-        Status::Failing(problems) => problems.clone(),
-        _ => Vec::new(),
-    };
-    let lapse = is_certificate
-        .then(|| certificate::expiry_problem(cx, object))
-        .into_iter()
-        .flatten();
-    problems.extend(lapse.map(|(name, text)| Problem {
-        path: format!("status.conditions[{name}]"),
-        name,
-        text,
-        since: None,
-        is_condition: true,
-    }));
-    if problems.is_empty() {
+    let Status::Failing(problems) = &status else {
         return not_failing(cx, object, &status)
             | forwarding
             | related::lacks_companion(cx, object)
             | olm::operator_groups(cx, object);
-    }
-    for problem in &problems {
-        cx.fail(
-            format!("{name} reports a problem in {}", problem.name),
-            problem.text.clone(),
-        );
-    }
+    };
+    record_problems(cx, object, problems);
     let before = cx.findings.mark();
-    read_status(cx, object, &problems);
+    read_status(cx, object, problems);
     cx.read_events(&object.kind, &object.meta, |event| event.warning);
     let (matched, own) = (cx.findings.has_since(before), cx.findings.mark());
     match &*object.kind {
-        "Certificate" => certificate::examine(cx, object),
         "ClusterOperator" => cluster_operator::operands(cx, object),
         "LVMCluster" => lvms::objects(cx),
         _ => {}
     }
-    let explained = forwarding
-        || object.kind == "Order" && certificate::examine_children(cx, object)
-        || !is_certificate && related::examine(cx, object, &problems, matched);
+    let explained = forwarding || related::examine(cx, object, problems, matched);
     if !matched
         && cx
             .findings
             .since(before)
             .all(|finding| finding.object != reference)
-        && (!cx.findings.has_since(before) || !is_certificate)
     {
-        quote_status(cx, object, &problems);
+        quote_status(cx, object, problems);
     }
     if explained {
         // Its own status only repeats that one of its dependencies is failing, unless it gives a
@@ -112,15 +78,23 @@ pub(crate) fn examine(cx: &mut Context<'_>, object: &Arc<Custom>) -> bool {
                 && found.evidence.iter().all(|item| item.object == reference)
         };
         cx.explain(is_hearsay, own, confidence::SUPPORTED);
-    } else if !is_certificate {
-        issuer_backend::examine(cx, object);
+    } else {
+        backend::examine(cx, object);
     }
     true
 }
 
+pub(super) fn record_problems(cx: &mut Context<'_>, object: &Custom, problems: &[Problem]) {
+    let name = object.reference().short();
+    for problem in problems {
+        let title = format!("{name} reports a problem in {}", problem.name);
+        cx.fail(title, problem.text.clone());
+    }
+}
+
 /// Records the checks for an object whose status reports no problem. Returns whether its events
 /// report one.
-fn not_failing(cx: &mut Context<'_>, object: &Custom, status: &Status) -> bool {
+pub(super) fn not_failing(cx: &mut Context<'_>, object: &Custom, status: &Status) -> bool {
     let name = object.reference().short();
     match status {
         Status::Healthy => cx.pass(
@@ -170,7 +144,7 @@ fn not_failing(cx: &mut Context<'_>, object: &Custom, status: &Status) -> bool {
         )
 }
 
-fn read_status(cx: &mut Context<'_>, object: &Custom, problems: &[Problem]) {
+pub(super) fn read_status(cx: &mut Context<'_>, object: &Custom, problems: &[Problem]) {
     let reference = object.reference();
     for problem in problems {
         let topic = if problem.is_condition {
@@ -191,7 +165,7 @@ fn read_status(cx: &mut Context<'_>, object: &Custom, problems: &[Problem]) {
 }
 
 /// Quotes the object's own status and events, for when no runbook matches.
-fn quote_status(cx: &mut Context<'_>, object: &Custom, problems: &[Problem]) {
+pub(super) fn quote_status(cx: &mut Context<'_>, object: &Custom, problems: &[Problem]) {
     let reference = object.reference();
     let mut evidence: Vec<Evidence> = problems
         .iter()

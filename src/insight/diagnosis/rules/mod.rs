@@ -1,12 +1,11 @@
 //! Dispatch by kind, and the checks that apply to every kind.
 
 pub(crate) mod argocd;
-pub(crate) mod certificate;
+pub(crate) mod backend;
 pub(crate) mod component;
 pub(crate) mod custom_resource;
 pub(crate) mod fallback;
 pub(crate) mod follow;
-pub(crate) mod issuer_backend;
 pub(crate) mod job_failure;
 pub(crate) mod kubevirt;
 pub(crate) mod leads;
@@ -23,7 +22,8 @@ pub(crate) mod related;
 pub(crate) mod resolve;
 pub(crate) mod rollout;
 pub(crate) mod scheduling;
-pub(crate) mod secret_writers;
+pub(crate) mod sealing_key;
+pub(crate) mod secrets;
 pub(crate) mod storage;
 pub(crate) mod warnings;
 pub(crate) mod workload;
@@ -81,7 +81,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, object: &Object) -> bool {
                 || warnings::examine(cx, &object.reference(), &service.meta, false)
         }
         Object::Ingress(ingress) => {
-            routes::ingress(cx, ingress)
+            routes::ingress(cx, ingress) | secrets::ingress::examine(cx, ingress)
                 || warnings::examine(cx, &object.reference(), &ingress.meta, false)
         }
         Object::Volume(volume) => pv::examine(cx, volume),
@@ -90,8 +90,8 @@ pub(crate) fn examine(cx: &mut Context<'_>, object: &Object) -> bool {
         }
         _ => warnings::examine(cx, &object.reference(), object.meta(), false),
     };
-    if failing {
-        secret_writers::examine(cx, object);
+    if failing && matches!(object, Object::Ingress(_)) {
+        secrets::conflict::examine(cx, object);
     }
     failing | stuck_terminating(cx, object)
 }
@@ -172,9 +172,11 @@ pub(crate) fn examine_subject(cx: &mut Context<'_>, object: &Object) -> bool {
         }
         || predecessor::examine(cx, object)
         || lost_data::examine_user(cx, object);
+    let fault = fault || secrets::users::while_ready(cx, object);
     let fault = lost_data::examine(cx, object) || fault;
     // whatever else is wrong, a restart must not be the first thing that is tried
     let fault = storage::terminating::examine_user(cx, object) || fault;
+    let fault = sealing_key::examine(cx, object) || fault;
     if !fault {
         pod::throttling::note(cx, object);
         pod::recent_crash::note(cx, object);

@@ -6,7 +6,9 @@
 //! is read.
 
 mod annotated;
+mod flags;
 mod operator;
+mod sealing;
 mod source;
 mod writer;
 
@@ -16,7 +18,12 @@ use super::{Graph, Relation};
 use crate::domain::{Custom, Key, Kind, ObjectRef, distinct};
 
 pub(crate) use annotated::AnnotatedRequest;
+pub(crate) use flags::switch;
 pub(crate) use operator::Operator;
+pub(crate) use sealing::{
+    DEFAULT_KEY_PREFIX, FIRST_KEY_SECONDS, SealingController, is_named_after_sealed_secrets,
+    is_sealing_controller,
+};
 pub(crate) use source::{Credential, SOURCE_KINDS, Source};
 pub(crate) use writer::{SourceRef, Writer, Writing};
 
@@ -25,6 +32,11 @@ impl<'a> Graph<'a> {
     pub(crate) fn writers(&self, namespace: Option<&str>) -> Vec<&'a Arc<Custom>> {
         let kinds = Operator::ALL.map(|operator| operator.writer_kind().as_str());
         self.customs(&kinds, namespace)
+    }
+
+    /// Returns the stores of External Secrets.
+    pub(crate) fn stores(&self) -> Vec<&'a Arc<Custom>> {
+        self.customs(&["SecretStore", "ClusterSecretStore"], None)
     }
 
     /// Returns the objects that write a Secret.
@@ -73,6 +85,8 @@ impl<'a> Graph<'a> {
             .into_iter()
             .flat_map(|relation| self.sources(&target, relation))
             .filter(|user| writers.iter().all(|writer| writer.reference() != *user))
+            // It repeats its issuer's solver, whose Secret may be in another namespace.
+            .filter(|user| user.kind != "Challenge")
             .map(|user| self.inventory.workload_of(&user));
         let sources = self.sources_needing(secret);
         distinct(naming.chain(sources.iter().map(|source| source.reference()))).collect()

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use crate::{
-    domain::{Container, Kind, Workload},
+    domain::{Container, Kind, PodSpec, Workload},
     inventory::Inventory,
 };
 
@@ -72,7 +72,15 @@ impl Operator {
 
     /// Returns the container of a Deployment in which the controller runs.
     pub(crate) fn container(self, deployment: &Workload) -> Option<&Arc<Container>> {
-        deployment.template.containers.iter().find(|container| {
+        self.container_in(&deployment.template)
+    }
+
+    pub(crate) fn runs_in(self, spec: &PodSpec) -> bool {
+        self.container_in(spec).is_some()
+    }
+
+    fn container_in(self, spec: &PodSpec) -> Option<&Arc<Container>> {
+        spec.containers.iter().find(|container| {
             let first_argument = container.args.first().map_or("", |argument| argument);
             self.is_controller(&container.name, &container.image, first_argument)
         })

@@ -21,6 +21,8 @@ mod replaced_volume;
 mod resolve;
 mod restart;
 mod restores;
+mod sealing_key;
+mod secrets;
 mod sources;
 mod status;
 mod storage;

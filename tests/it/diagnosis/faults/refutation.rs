@@ -331,7 +331,7 @@ fn a_challenge_that_has_passed_is_blamed_only_for_an_error_that_remains() {
         found
             .causes
             .into_iter()
-            .find(|cause| cause.object.kind == "Challenge")
+            .find(|cause| cause.evidence[0].object.kind == "Challenge")
     };
     assert_eq!(
         with_challenge("Successfully authorized domain", false),
@@ -339,6 +339,7 @@ fn a_challenge_that_has_passed_is_blamed_only_for_an_error_that_remains() {
     );
     let cause = with_challenge("error deleting the record", true).unwrap();
     assert!(cause.title.ends_with("error deleting the record") && cause.confidence < 0.9);
+    assert_eq!(cause.object.kind, "Certificate");
 }
 
 #[test]

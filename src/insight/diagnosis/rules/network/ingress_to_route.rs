@@ -6,7 +6,7 @@ use crate::{
     insight::diagnosis::{
         Evidence, causes, confidence,
         engine::{comparison::Comparison, context::Context, signal::field},
-        rules::{self, pod::config_refs},
+        rules::{self, secrets},
     },
 };
 
@@ -265,7 +265,7 @@ fn report(
 
     let before = cx.findings.mark();
     for name in &secrets {
-        config_refs::producer(cx, ingress.meta.namespace(), name);
+        secrets::ingress::follow_missing(cx, ingress, name);
     }
     if secrets.len() == obstacles.len() {
         cx.explain(|found| found.cause == cause, before, confidence::LIKELY);

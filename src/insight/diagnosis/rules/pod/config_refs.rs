@@ -1,23 +1,12 @@
-//! Checks the Secrets and ConfigMaps that a pod refers to: whether they and their keys exist, and
-//! which controller should create them.
-
-use std::collections::BTreeSet;
+//! Checks the Secrets and ConfigMaps that a pod refers to: whether they and their keys exist.
 
 use crate::{
-    domain::{Custom, Lookup, Pod, join_truncated},
+    domain::{Lookup, Pod, join_truncated},
     insight::diagnosis::{
         causes, confidence,
-        engine::{
-            comparison::Comparison,
-            context::Context,
-            findings::{Finding, Mark, Remark},
-            signal::field,
-        },
-        lookup::{
-            controller_logs,
-            mounts::{self, Use},
-        },
-        rules::custom_resource,
+        engine::{comparison::Comparison, context::Context, findings::Finding, signal::field},
+        lookup::mounts::{self, Use},
+        rules::secrets::users,
     },
 };
 
@@ -25,23 +14,14 @@ const MAX_KEYS: usize = 6;
 /// The ConfigMaps that the platform puts into every namespace.
 const PLATFORM: [&str; 2] = ["kube-root-ca.crt", "openshift-service-ca.crt"];
 
-/// Follows the Secrets that the findings report as missing, and looks for missing objects and keys
-/// that no event has reported yet.
+/// Looks for missing objects and keys that no event has reported yet, and follows the Secrets to their
+/// writers.
 pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod) {
-    let secrets = cx.findings.iter().filter_map(missing_secret);
-    let secrets: BTreeSet<String> = secrets.cloned().collect();
-    for name in &secrets {
-        producer(cx, pod.meta.namespace(), name);
-    }
-    let is_reported = !secrets.is_empty() || cx.has_cause(causes::MISSING_CONFIGMAP);
+    let is_reported = cx.has_any_cause(&[causes::MISSING_SECRET, causes::MISSING_CONFIGMAP]);
     if !is_reported && !cx.has_root_cause(confidence::STRONG) {
         required(pod).for_each(|used| look_up(cx, pod, &used));
     }
-}
-
-fn missing_secret(finding: &Finding) -> Option<&String> {
-    let name = finding.facts.get("secret");
-    name.filter(|_| finding.cause == causes::MISSING_SECRET)
+    users::of_pod(cx, pod);
 }
 
 fn required(pod: &Pod) -> impl Iterator<Item = Use<'_>> {
@@ -94,43 +74,6 @@ pub(crate) fn with_keys(cx: &Context<'_>, mut finding: Finding) -> Finding {
     let reported = finding.evidence.first().cloned();
     finding.facts.insert("keys".into(), keys);
     finding.confirmed_by(reported.and_then(|reported| Comparison::between(reported, actual)))
-}
-
-/// Examines whatever should have created a Secret. A failed ExternalSecret, SealedSecret or
-/// Certificate is the deeper cause.
-pub(crate) fn producer(cx: &mut Context<'_>, namespace: &str, name: &str) {
-    let (inventory, before) = (cx.inventory(), cx.findings.mark());
-    if let Some(forbidden) = controller_logs::forbidden(cx, namespace, "secrets") {
-        cx.match_runbooks(&forbidden);
-    }
-    // Usually an operator creates the Secret from an object of the same name.
-    let tables = inventory.customs.values();
-    for object in tables.filter_map(|table| table.find(namespace, name)) {
-        controller_logs::match_operator_errors(cx, object);
-    }
-    cx.demote_if_deeper(causes::MISSING_SECRET, before);
-    let creates_it = |object: &Custom| {
-        let paths = [
-            "spec.target.name",
-            "spec.template.metadata.name",
-            "spec.secretName",
-        ];
-        let target = paths.into_iter().find_map(|path| object.text(path));
-        target.unwrap_or(object.meta.name()) == name
-    };
-    let kinds = ["ExternalSecret", "SealedSecret", "Certificate"].into_iter();
-    let tables = kinds.filter_map(|kind| inventory.custom(kind));
-    for object in tables.filter_map(|table| table.in_namespace(namespace).find(|it| creates_it(it)))
-    {
-        let reference = object.reference();
-        let mut is_failing = cx.findings.iter().any(|found| found.object == reference);
-        cx.descend(&reference, |cx| {
-            is_failing = custom_resource::examine(cx, object)
-        });
-        let is_effect =
-            |found: &Finding| is_failing && missing_secret(found).is_some_and(|own| own == name);
-        cx.findings.remark(Mark::START, is_effect, Remark::Symptom);
-    }
 }
 
 /// Reports the keys that a pod needs and that its ConfigMaps and Secrets lack. An object without any key

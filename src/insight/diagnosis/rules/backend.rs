@@ -1,10 +1,12 @@
-//! Examines the server that an issuer, a secret store or a backup location connects to, if it runs
-//! in this cluster.
+//! Finds and examines the server that a custom resource connects to, such as that of a backup location,
+//! if it runs in this cluster.
+
+use std::sync::Arc;
 
 use serde_json::Value;
 
 use crate::{
-    domain::Custom,
+    domain::{Custom, Service},
     insight::diagnosis::{
         causes, confidence,
         engine::{
@@ -20,10 +22,7 @@ use crate::{
 /// Examines the pods behind the server that an object names, and adds their errors as evidence to
 /// the findings so far.
 pub(crate) fn examine(cx: &mut Context<'_>, object: &Custom) {
-    let address = object.at("spec").and_then(address_in);
-    let Some(service) =
-        address.and_then(|address| hostnames::service_in(cx, object.meta.namespace(), address))
-    else {
+    let Some(service) = service_of(cx, object) else {
         return;
     };
     let before = cx.findings.mark();
@@ -48,6 +47,15 @@ pub(crate) fn examine(cx: &mut Context<'_>, object: &Custom) {
     let is_own = |found: &Finding| found.object == reference && !found.confirmed;
     cx.explain(is_own, before, confidence::STRONG);
     cx.demote_if_deeper(causes::RESOURCE_HEALTH_DEGRADED, before);
+}
+
+/// Returns the first URL in the spec of an object.
+pub(crate) fn address(object: &Custom) -> Option<&str> {
+    address_in(object.at("spec")?)
+}
+
+pub(crate) fn service_of(cx: &Context<'_>, object: &Custom) -> Option<Arc<Service>> {
+    hostnames::service_in(cx, object.meta.namespace(), address(object)?)
 }
 
 /// Returns the first URL in a JSON value, at any depth.

@@ -1,0 +1,254 @@
+//! Explains a Secret or a key that its user cannot find, although an object is there to write it.
+
+use std::sync::Arc;
+
+use super::{Failure, controller, label, report_retry, users, writer::State};
+use crate::{
+    domain::{Conditions, Custom, Key, Kind, ObjectRef},
+    insight::{
+        diagnosis::{
+            causes, confidence,
+            engine::{comparison::Comparison, context::Context, signal::field},
+            lookup::{conditions, similar, success},
+        },
+        graph::secrets::Writer,
+    },
+};
+
+/// The kubelet retries a volume at least once in this many seconds.
+const RETRY_SECONDS: i64 = 130;
+
+/// A Secret that was not found.
+pub(super) struct Demand<'d> {
+    pub secret: &'d Key,
+    /// The object that names the Secret.
+    pub user: ObjectRef,
+    /// The object that has the error: the user, or a writer whose source is the user.
+    pub waiting: &'d ObjectRef,
+    pub failure: &'d Failure,
+}
+
+/// Returns whether the path of the Secret explains its absence.
+pub(super) fn explain(cx: &mut Context<'_>, demand: &Demand<'_>) -> bool {
+    let writers = cx.graph().writers_of(demand.secret);
+    let Some(first) = writers.first() else {
+        return is_written_elsewhere(cx, demand);
+    };
+    if writers
+        .iter()
+        .any(|writer| State::of(cx, writer).is_broken())
+    {
+        return users::follow_broken(cx, &writers, &demand.failure.signal.evidence());
+    }
+    despite_writer(cx, demand, first)
+}
+
+/// Returns whether the writer of a Secret explains why that lacks a key.
+pub(super) fn explain_key(
+    cx: &mut Context<'_>,
+    demand: &Demand<'_>,
+    object: &Arc<Custom>,
+    key: &str,
+) -> bool {
+    let error = demand.failure.signal.evidence();
+    if users::follow_broken(cx, &[object], &error) {
+        return true;
+    }
+    let Some(writer) = Writer::of(object) else {
+        return false;
+    };
+    let writes_key = writer.keys().map(|keys| keys.contains(&key));
+    if writes_key == Some(false) {
+        return false;
+    }
+    if let Some(outdated) = controller::outdated_status(object)
+        && let Some(policy) = controller::single_sync_policy(object)
+    {
+        let facts = [
+            ("secret", &*demand.secret.name),
+            ("key", key),
+            ("policy", &*policy.quote),
+        ];
+        let values = Comparison::between(policy.clone(), outdated);
+        let cause = causes::EXTERNAL_SECRET_NOT_REFRESHED;
+        cx.confirm(
+            values,
+            cause,
+            &writer.object,
+            confidence::CERTAIN,
+            vec![error],
+            &facts,
+        );
+        return true;
+    }
+    if writes_key == Some(true)
+        && let Some(since) = success::last_success(object)
+        && demand.failure.is_before(since)
+    {
+        report_retry(cx, demand.waiting, &writer.object, since, demand.failure);
+        return true;
+    }
+    false
+}
+
+/// Explains a Secret whose writer reports no problem.
+fn despite_writer(cx: &mut Context<'_>, demand: &Demand<'_>, object: &Custom) -> bool {
+    let Some(writer) = Writer::of(object) else {
+        return false;
+    };
+    let error = demand.failure.signal.evidence();
+    let name = label(&writer.object);
+    let facts = [("secret", &*demand.secret.name), ("writer", &*name)];
+    let before = cx.findings.mark();
+    if matches!(State::of(cx, object), State::Starting) {
+        cx.report(
+            causes::SECRET_AWAITED,
+            demand.waiting,
+            confidence::STRONG,
+            vec![error],
+            &facts,
+        );
+        return true;
+    }
+    let conditions = object.conditions.as_slice();
+    let Some(outcome) = conditions.condition(writer.operator.condition()) else {
+        controller::explain(cx, object, field(&writer.object, "status", "none"));
+        cx.support_since(before, error);
+        return true;
+    };
+    let status = conditions::signal(&writer.object, outcome).evidence();
+    if outcome.reason == "SecretDeleted" || outcome.message.contains("DeletionPolicy=") {
+        let values = Comparison::between(status, error);
+        cx.confirm(
+            values,
+            causes::EXTERNAL_SECRET_EMPTY,
+            &writer.object,
+            confidence::CERTAIN,
+            Vec::new(),
+            &facts,
+        );
+        return true;
+    }
+    let state = cx.inventory().exists(&Kind::Secret.at(demand.secret));
+    let is_absent = state.is_absent();
+    let exists = state.found().is_some();
+    if let Some(since) = success::ready_since(object)
+        && !is_absent
+        && (exists || demand.failure.is_before(since) || cx.is_newer_than(since, RETRY_SECONDS))
+    {
+        report_retry(cx, demand.waiting, &writer.object, since, demand.failure);
+        return true;
+    }
+    if exists {
+        return false;
+    }
+    if controller::is_down(cx, writer.operator) {
+        cx.support_since(before, error);
+        return true;
+    }
+    cx.report(
+        causes::SECRET_NOT_REWRITTEN,
+        &writer.object,
+        confidence::STRONG,
+        vec![error, status],
+        &facts,
+    );
+    true
+}
+
+fn is_unused(cx: &Context<'_>, writer: &Writer<'_>) -> bool {
+    writer
+        .secret()
+        .is_some_and(|secret| cx.graph().users_of(&secret.key).is_empty())
+}
+
+/// Reports a writer that was meant for the Secret, but writes it under another name, into another
+/// namespace or not at all.
+fn is_written_elsewhere(cx: &mut Context<'_>, demand: &Demand<'_>) -> bool {
+    let wanted = demand.secret;
+    let is_meant = |object: &&Arc<Custom>| {
+        let Some(writer) = Writer::of(object) else {
+            return false;
+        };
+        let Some(secret) = writer.secret() else {
+            return object.meta.key == *wanted
+                || object.meta.namespace() == &wanted.namespace
+                    && object.text("spec.target.name") == Some(&wanted.name);
+        };
+        let has_its_name = match secret.key.namespace == wanted.namespace {
+            true => {
+                *object.meta.name() == wanted.name
+                    || object.text("spec.template.metadata.name") == Some(&wanted.name)
+            }
+            false => secret.key.name == wanted.name,
+        };
+        has_its_name && is_unused(cx, &writer)
+    };
+    let mut meant: Vec<_> = cx
+        .graph()
+        .writers(None)
+        .into_iter()
+        .filter(is_meant)
+        .collect();
+    if meant
+        .iter()
+        .any(|object| *object.meta.namespace() == wanted.namespace)
+    {
+        meant.retain(|object| *object.meta.namespace() == wanted.namespace);
+    }
+    let [object] = meant[..] else {
+        return false;
+    };
+    let Some(writer) = Writer::of(object) else {
+        return false;
+    };
+    let (cause, path, actual) = match writer.secret() {
+        None => (
+            causes::EXTERNAL_SECRET_CREATES_NOTHING,
+            "spec.target",
+            "writes no Secret".to_owned(),
+        ),
+        Some(secret) if secret.key.namespace == wanted.namespace => (
+            causes::SECRET_WRITTEN_UNDER_OTHER_NAME,
+            writer.secret_field(),
+            secret.key.name.to_string(),
+        ),
+        Some(secret) => (
+            causes::SECRET_WRITTEN_IN_OTHER_NAMESPACE,
+            "metadata.namespace",
+            secret.key.namespace.to_string(),
+        ),
+    };
+    let user = label(&demand.user);
+    let facts = [
+        ("wanted", &*wanted.name),
+        ("wanted_in", &*wanted.namespace),
+        ("user", &*user),
+        ("field", path),
+        ("actual", &*actual),
+    ];
+    let evidence = vec![
+        demand.failure.signal.evidence(),
+        field(&writer.object, path, &actual),
+    ];
+    cx.report(
+        cause,
+        &writer.object,
+        confidence::CONFIRMED,
+        evidence,
+        &facts,
+    );
+    true
+}
+
+/// Returns the name of a Secret that is written beside a missing one, and is spelt almost the same.
+pub(super) fn similar_name(cx: &Context<'_>, missing: &Key) -> Option<String> {
+    let writers = cx.graph().writers(Some(&missing.namespace));
+    let secrets = writers
+        .iter()
+        .filter_map(|writer| Writer::of(writer)?.secret());
+    similar::nearest(
+        &missing.name,
+        secrets.map(|secret| secret.key.name.to_string()),
+    )
+}
