@@ -229,22 +229,27 @@ impl RepoDiff {
             .into()
     }
 
-    /// Returns what the Applications that were not rendered deploy, as far as the files tell.
-    pub(crate) fn other_objects(&self) -> Vec<(&AppDiff, Value)> {
-        let others: Vec<&AppDiff> = self
-            .apps
-            .iter()
-            .filter(|app| app.builds.is_none() && app.presence == Presence::Declared)
-            .collect();
-        let inputs: BTreeSet<String> = others.iter().flat_map(|app| self.inputs(app)).collect();
+    /// Returns what the Applications that were not rendered deploy, as far as the files tell. Each object
+    /// has the position of its Application.
+    pub(crate) fn other_objects(&self) -> Vec<(usize, Value)> {
+        let is_other = |app: &AppDiff| {
+            app.builds.is_none() && matches!(app.presence, Presence::Live | Presence::Declared)
+        };
+        let others = || {
+            self.apps
+                .iter()
+                .enumerate()
+                .filter(|(_, app)| is_other(app))
+        };
+        let inputs: BTreeSet<String> = others().flat_map(|(_, app)| self.inputs(app)).collect();
         let all = self.trees[1].declared_in(&|file| inputs.contains(file));
         let mut objects = Vec::new();
-        for app in others {
+        for (index, app) in others() {
             let dirs = AppSource::directories(&app.new);
             let own = all
                 .iter()
                 .filter(|object| object.trail.first().is_some_and(|dir| dirs.contains(dir)));
-            objects.extend(own.map(|object| (app, declared::placed(object))));
+            objects.extend(own.map(|object| (index, declared::placed(object))));
         }
         objects
     }

@@ -151,10 +151,12 @@ impl RepoDiff {
         })
     }
 
-    /// Whether an earlier commit of an Application has a manifest for which the test holds.
-    pub(crate) fn had_manifest(&self, app: &AppDiff, test: impl Fn(&Value) -> bool) -> bool {
-        self.earlier_builds(app)
-            .any(|(_, build)| build.objects.iter().any(&test))
+    /// Returns the manifests of each earlier commit of an Application, newest first. Each is rendered when it is asked for.
+    pub(crate) fn earlier_manifests<'a>(
+        &'a self,
+        app: &'a AppDiff,
+    ) -> impl Iterator<Item = Vec<Value>> + 'a {
+        self.earlier_builds(app).map(|(_, build)| build.objects)
     }
 
     /// Returns the PVCs that the changed files no longer have, in the sources that were not rendered.

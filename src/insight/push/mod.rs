@@ -11,6 +11,7 @@ pub(crate) mod references;
 mod repair;
 mod result;
 mod schema;
+pub(crate) mod secrets;
 mod sync;
 
 pub(crate) use self::{

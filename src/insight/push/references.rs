@@ -3,7 +3,10 @@
 use serde_json::Value;
 
 use super::{
-    Changed, CheckKind, ObjectResult, Severity, Syncs, future::owned_secret, label, repair::Repair,
+    Changed, CheckKind, ObjectResult, Severity, Syncs,
+    future::{owned_secret, replaced_secret},
+    label,
+    repair::Repair,
 };
 use crate::{
     domain::{
@@ -20,29 +23,68 @@ use crate::{
 };
 
 /// Custom resources of which it is known what they generate.
-pub(super) const KNOWN_KINDS: [&str; 12] = [
+pub(super) const KNOWN_KINDS: [&str; 16] = [
     "Application",
     "Certificate",
+    "ClusterIssuer",
+    "ClusterSecretStore",
     "ExternalSecret",
     "GRPCRoute",
     "HTTPRoute",
+    "Issuer",
     "PodMonitor",
     "PrometheusRule",
     "Route",
     "SealedSecret",
+    "SecretStore",
     "ServiceMonitor",
     "TCPRoute",
     "TLSRoute",
 ];
 
+/// The change that deletes an object, or the writer that owns it.
+#[derive(Clone, Copy)]
+pub(super) struct Removal<'a> {
+    pub change: Changed<'a>,
+    /// Whether that happens without anyone pruning by hand.
+    pub is_certain: bool,
+}
+
+impl<'a> Removal<'a> {
+    pub(super) fn of(object: &ObjectRef, syncs: &'a Syncs) -> Option<Self> {
+        let pruned = syncs.removed().find(|change| {
+            change.sync.is_here
+                && (change.object() == *object
+                    || owned_secret(change.before).as_ref() == Some(object))
+        });
+        if let Some(change) = pruned {
+            let is_certain = change.sync.prunes && change.sync.is_exact;
+            return Some(Self { change, is_certain });
+        }
+        let change = syncs.changed().find(|change| {
+            change.sync.is_here && replaced_secret(*change).as_ref() == Some(object)
+        })?;
+        let is_certain = change.sync.is_exact;
+        Some(Self { change, is_certain })
+    }
+}
+
+/// Returns the manifests in a namespace that may generate objects which are not known here.
+pub(super) fn generators<'a>(syncs: &'a Syncs, within: &str, user: &ObjectRef) -> Vec<&'a Value> {
+    syncs
+        .applied()
+        .map(|it| it.after)
+        .chain(syncs.others.iter().map(|(_, other)| other))
+        .filter(|it| namespace(it) == within && may_generate(it, user))
+        .collect()
+}
+
 /// Returns `None` for an object that is missing only until an operator or a Job has made it.
 pub(crate) fn weigh(found: &Foreseen, syncs: &Syncs, has_cluster: bool) -> Option<ObjectResult> {
-    let removal = found.missing.as_ref().and_then(|missing| {
-        syncs.removed().find(|it| {
-            it.sync.is_here
-                && (it.object() == *missing || owned_secret(it.before).as_ref() == Some(missing))
-        })
-    });
+    let removal = found
+        .missing
+        .as_ref()
+        .and_then(|missing| Removal::of(missing, syncs));
     let within = &*found.object.key.namespace;
     let nearby = || {
         syncs
@@ -50,13 +92,9 @@ pub(crate) fn weigh(found: &Foreseen, syncs: &Syncs, has_cluster: bool) -> Optio
             .chain(syncs.removed())
             .find(|it| it.sync.is_here && namespace(it.manifest()) == within)
     };
-    let cause = syncs.find(&found.object).or(removal).or_else(nearby)?;
-    let generators: Vec<_> = syncs
-        .applied()
-        .map(|it| it.after)
-        .chain(syncs.others.iter().map(|(_, other)| other))
-        .filter(|it| namespace(it) == within && may_generate(it, &found.object))
-        .collect();
+    let remover = removal.map(|removal| removal.change);
+    let cause = syncs.find(&found.object).or(remover).or_else(nearby)?;
+    let generators = generators(syncs, within, &found.object);
     let is_complete = generators.is_empty() && !syncs.is_partial;
     let Some(missing) = &found.missing else {
         // The pods of an operator are not there yet.
@@ -79,10 +117,7 @@ pub(crate) fn weigh(found: &Foreseen, syncs: &Syncs, has_cluster: bool) -> Optio
                 .any(|(_, value)| names(text(value), wanted))
     }) || syncs.applied().any(|it| is_requested_by(it, missing));
     let (state, is_certain) = match removal {
-        Some(removal) => (
-            "this change removes",
-            removal.sync.prunes && removal.sync.is_exact && !is_generated,
-        ),
+        Some(removal) => ("this change removes", removal.is_certain && !is_generated),
         None if is_generated || !cause.sync.is_exact => return None,
         None if has_cluster => ("is neither in Git nor in the cluster", is_complete),
         None => ("was not found in Git", false),

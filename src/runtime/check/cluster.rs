@@ -9,7 +9,7 @@ use crate::{
     insight::{
         admission::{scc, template::pod_of},
         diagnosis::{DiagnosisInput, Runbooks, preview},
-        push::{ObjectResult, Syncs, future, references},
+        push::{ObjectResult, Syncs, future, references, secrets},
     },
     inventory::{Basis, Detail, DetailKey, Inventory},
     runtime::runbooks,
@@ -84,6 +84,13 @@ impl Checker {
         for removed in syncs.removed().filter(|it| it.sync.is_here) {
             future::remove(&mut after, removed.before);
         }
+        for change in syncs
+            .changed()
+            .chain(syncs.removed())
+            .filter(|it| it.sync.is_here)
+        {
+            future::leave_secret(&mut after, change);
+        }
         let (others, here) = (
             syncs.others.iter().map(|(_, object)| object),
             syncs.all.iter().filter(|sync| sync.is_here),
@@ -111,8 +118,14 @@ impl Checker {
             .collect();
         let objects = changed.iter().flat_map(|it| decode(it.after).objects);
         let required: BTreeSet<ObjectRef> = objects
-            .flat_map(|object| preview::needs(&object))
-            .map(|(_, needed)| needed)
+            .flat_map(|object| {
+                let needs = preview::needs(&object).into_iter();
+                let mut needed: Vec<ObjectRef> = needs.map(|(_, needed)| needed).collect();
+                if self.has_cluster {
+                    needed.extend(secrets::needed_by(&object, &self.inventory));
+                }
+                needed
+            })
             .filter(|needed| syncs.find(needed).is_none_or(|it| it.before.is_null()))
             .collect();
         let with_pods = changed
@@ -255,7 +268,8 @@ impl Checker {
         new
     }
 
-    /// Ties each new fault to the change behind it, and adds the objects that wait for a later sync wave.
+    /// Ties each new fault to the change behind it, and adds the objects that wait for a later sync wave
+    /// and the broken paths of Secrets.
     pub(super) fn diagnose(&self, syncs: &Syncs, versions: &[Inventory; 2]) -> Vec<ObjectResult> {
         let waiting = syncs
             .changed()
@@ -264,6 +278,7 @@ impl Checker {
             .iter()
             .filter_map(|found| references::weigh(found, syncs, self.has_cluster))
             .chain(waiting.map(|result| result.certain_if(self.has_cluster)))
+            .chain(secrets::broken_paths(syncs, versions, self.has_cluster))
             .collect()
     }
 }

@@ -149,7 +149,7 @@ impl Checker {
         let mut others = Vec::new();
         if !self.has_cluster && all.iter().any(|sync| sync.before != sync.after) {
             others = diff.other_objects();
-            others.retain(|(app, _)| destination_cluster(&app.new).is_empty());
+            others.retain(|(app, _)| destination_cluster(&diff.apps[*app].new).is_empty());
         }
         let is_partial = |app: &AppDiff| {
             app.builds.as_ref().is_some_and(|[_, after]| {
@@ -162,7 +162,7 @@ impl Checker {
             all,
             others: others
                 .into_iter()
-                .map(|(app, object)| (app.name().into(), self.scoped(object)))
+                .map(|(app, object)| (diff.apps[app].name().into(), self.scoped(object)))
                 .collect(),
             is_partial: diff.apps.iter().any(is_partial),
         }

@@ -6,7 +6,8 @@ use futures::FutureExt;
 use serde_json::Value;
 
 use super::{
-    CheckError, Checker, account, builds, repairs::quote_as_written, report::CheckReport, summary,
+    CheckError, Checker, account, builds, repairs::quote_as_written, report::CheckReport, seals,
+    summary,
 };
 use crate::{
     domain::{
@@ -129,6 +130,7 @@ impl Checker {
         let mut results = self.examine(&syncs).await;
         self.add_remaining(&mut results, diff, &syncs).boxed().await;
         quote_as_written(&mut results, diff);
+        results.extend(seals::examine(diff, &syncs, &self.inventory));
         results.extend(losses::held_back(&syncs));
         add_results(&results, diff, &mut report);
         (0..diff.apps.len()).for_each(|at| builds::describe(diff, at, &mut report));

@@ -18,6 +18,7 @@ mod pods;
 mod remaining;
 mod repairs;
 mod report;
+mod seals;
 mod server;
 mod summary;
 mod sync;
@@ -31,7 +32,9 @@ use tokio::sync::OnceCell;
 use crate::{
     domain::edit::FieldPath,
     gitops::{CheckRun, Checkouts, GitError, SourceError, header_defect},
-    insight::push::{Changed, CheckKind, ObjectResult, Severity, Syncs, capacity, manifests},
+    insight::push::{
+        Changed, CheckKind, ObjectResult, Severity, Syncs, capacity, manifests, secrets,
+    },
     inventory::Inventory,
     redbutton::KubeWriter,
     runtime::context::Ctx,
@@ -173,6 +176,9 @@ impl Checker {
         });
         results.extend(manifests::stale_owner(it, &self.inventory));
         results.extend(manifests::adoption(it));
+        if !it.sync.is_live {
+            results.extend(secrets::malformed_values(it));
+        }
         if it.sync.is_here && !is_invalid {
             results.extend(self.pods(it, syncs, &versions[1]).await);
             results.extend(capacity::unschedulable(it, &self.inventory, versions));

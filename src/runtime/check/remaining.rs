@@ -113,7 +113,8 @@ fn doubt_reverts(results: &mut [ObjectResult], diff: &RepoDiff, syncs: &Syncs) {
                 })
                 .is_none()
         };
-        if diff.had_manifest(&diff.apps[result.sync], allows_it) {
+        let mut earlier = diff.earlier_manifests(&diff.apps[result.sync]).flatten();
+        if earlier.any(|manifest| allows_it(&manifest)) {
             *result = result.clone().warning();
         }
     }

@@ -5,5 +5,6 @@ mod applications;
 mod hook;
 mod losses;
 mod objects;
+mod secrets;
 pub mod shop;
 mod sources;

@@ -1,7 +1,10 @@
 //! An Ingress or a Gateway whose annotation has cert-manager create its Certificates.
 
 use super::SourceRef;
-use crate::domain::{Object, ObjectRef, json::{items, text}};
+use crate::domain::{
+    Object, ObjectRef,
+    json::{items, text},
+};
 
 const CLUSTER_ISSUER: &str = "cert-manager.io/cluster-issuer";
 const ISSUER: &str = "cert-manager.io/issuer";
@@ -51,8 +54,11 @@ fn tls_secrets(object: &Object) -> Vec<&str> {
         Object::Ingress(ingress) => ingress.tls.iter().map(|(_, name)| &**name).collect(),
         Object::Custom(gateway) if gateway.kind == "Gateway" => {
             let listeners = gateway.list("spec.listeners").iter();
-            let references = listeners.flat_map(|listener| items(&listener["tls"]["certificateRefs"]));
-            references.map(|reference| text(&reference["name"])).collect()
+            let references =
+                listeners.flat_map(|listener| items(&listener["tls"]["certificateRefs"]));
+            references
+                .map(|reference| text(&reference["name"]))
+                .collect()
         }
         _ => Vec::new(),
     };
