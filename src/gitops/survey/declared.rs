@@ -2,9 +2,12 @@
 
 use std::{collections::BTreeSet, path::Path};
 
-use super::{files, placement};
+use super::{certificates, files, placement};
 use crate::{
-    domain::{CompactSort, Declared, Documents, repo_path::inside},
+    domain::{
+        CompactSort, Declared, Documents,
+        repo_path::{inside, relative},
+    },
     gitops::Checkout,
 };
 
@@ -14,6 +17,8 @@ pub(crate) struct Survey {
     pub objects: Vec<Declared>,
     /// The files of the whole checkout.
     pub files: Documents,
+    /// The files that look like the public certificate of Sealed Secrets, from the directory.
+    pub sealing_certificates: Vec<String>,
     /// Manifests that are too large, or cannot be read or parsed.
     pub unread: Vec<String>,
     /// Whether the directory has too many files to search them all.
@@ -36,7 +41,12 @@ pub(crate) fn survey(directory: &Path) -> Survey {
     let mut read = files::read(top.root(), is_checkout);
     read.unread.compact_sort();
     let unread = read.unread.iter().filter_map(|file| inside(below, file));
+    let certificates = certificates::for_sealing(&top, &read.documents);
     Survey {
+        sealing_certificates: certificates
+            .iter()
+            .map(|file| relative(below, file))
+            .collect(),
         objects: placement::place(&read.documents, below),
         unread: unread.map(str::to_owned).collect(),
         files: read.documents,

@@ -72,7 +72,9 @@ pub(super) fn parse(
         };
         let is_object = text.contains("apiVersion") || is_kustomization(path);
         let may_be_json_patch = text.contains("op:") || text.contains("\"op\"");
-        if is_object || may_be_json_patch {
+        // The values of a chart can decide the names of its objects.
+        let renames_release = text.contains("nameOverride:");
+        if is_object || may_be_json_patch || renames_release {
             let (documents, error) = yaml::documents(&without_schemas(&text).unwrap_or(text));
             let error = error.filter(|_| is_object);
             files.unread.extend(error.map(|_| path.clone()));

@@ -1,5 +1,6 @@
 //! Lists the objects that a directory declares, and finds what new files reach.
 
+mod certificates;
 mod declared;
 mod files;
 

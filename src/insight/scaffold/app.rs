@@ -89,7 +89,7 @@ pub(crate) fn app(
     let placement = Placement::choose(site, &destination, Purpose::App)?;
     let namespace = &placement.destination.namespace;
     let (mut scaffold, secrets) = base(site, &destination.name, namespace, options)?;
-    scaffold.steps = secrets.sealing_steps(site, namespace, placement.manifests());
+    scaffold.steps = secrets.steps(site, namespace, placement.manifests(), &mut scaffold.notes);
     notes.append(&mut scaffold.notes);
     scaffold.notes = notes;
     placement.lay_out(site, NamespaceIn::Overlay, &mut scaffold)?;
@@ -114,12 +114,12 @@ pub(crate) fn app_objects(
 }
 
 /// Generates the manifests of the base, and returns them with the Secrets that they need.
-fn base<'a>(
-    site: Site<'a>,
+fn base(
+    site: Site<'_>,
     name: &str,
     namespace: &str,
-    options: &'a AppOptions,
-) -> Result<(Scaffold, Secrets<'a>), ScaffoldError> {
+    options: &AppOptions,
+) -> Result<(Scaffold, Secrets), ScaffoldError> {
     let mut notes = Vec::new();
     if site.inventory.deployments.find(namespace, name).is_some() {
         notes.push(format!(

@@ -4,12 +4,14 @@
 //! profile, otherwise from the cluster.
 
 mod app;
+mod controller;
 mod conventions;
 mod duplicates;
 mod error;
 mod gateway;
 mod ingress;
 mod kinds;
+mod kubeseal;
 mod layout;
 mod library;
 mod limit_range;
@@ -18,6 +20,7 @@ mod neighbours;
 mod network;
 mod operator;
 mod permissions;
+mod provider;
 mod resources;
 mod secrets;
 mod site;
@@ -54,7 +57,7 @@ pub(crate) struct Scaffold {
     pub files: Vec<NewFile>,
     /// Choices that were made and values to check.
     pub notes: Vec<String>,
-    /// Shell commands that deploy the files, to be run in their directory.
+    /// Shell commands that deploy the files, to be run in their directory. A comment is a step by hand.
     pub steps: Vec<String>,
     /// The objects that the steps add to the files, with their kinds and names only.
     pub added_by_steps: Vec<serde_json::Value>,

@@ -5,10 +5,7 @@ use std::collections::BTreeSet;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::{
-    ScaffoldError, Site, Syntax,
-    store::{CLUSTER_STORE, Store},
-};
+use super::{ScaffoldError, Site, Syntax, kubeseal, store::Store};
 
 /// The key of the sidecars' Secret.
 const RCLONE_CONFIG: &str = "rclone.conf";
@@ -39,38 +36,31 @@ struct Entry {
 }
 
 impl Entry {
-    /// Names the value in the store.
-    fn item(&self) -> String {
-        let parts = self
-            .reference
-            .iter()
-            .map(|(field, value)| match field.as_str() {
-                "key" => value.clone(),
-                "property" => format!(" with the field {value}"),
-                _ => String::new(),
-            });
-        parts.collect()
+    /// Returns a field of its `remoteRef`.
+    fn field(&self, name: &str) -> Option<&str> {
+        let (_, value) = self.reference.iter().find(|(field, _)| field == name)?;
+        Some(value)
     }
 }
 
 /// The Secrets of an application, and where their values come from.
 #[derive(Debug)]
-pub(super) struct Secrets<'a> {
+pub(super) struct Secrets {
     pub all: Vec<Secret>,
     /// `None` if they are sealed.
-    pub store: Option<Store<'a>>,
+    pub store: Option<Store>,
     /// The API version of the ExternalSecrets.
     pub api_version: Option<String>,
 }
 
 impl SecretOptions {
-    pub(super) fn resolve<'a>(
-        &'a self,
-        site: Site<'a>,
+    pub(super) fn resolve(
+        &self,
+        site: Site<'_>,
         (namespace, name): (&str, &str),
         has_rclone: bool,
         notes: &mut Vec<String>,
-    ) -> Result<Secrets<'a>, ScaffoldError> {
+    ) -> Result<Secrets, ScaffoldError> {
         let keys = self
             .keys
             .iter()
@@ -78,17 +68,16 @@ impl SecretOptions {
         let keys: BTreeSet<&str> = keys.collect::<Result<_, _>>()?;
         let count = keys.len() + usize::from(has_rclone);
         let given = Syntax::Subdomain.check_optional("--secret-store", self.store.as_deref())?;
-        let kind = CLUSTER_STORE;
         let store = match given {
             _ if count == 0 || self.sealed => None,
-            Some(name) => Some(Store { kind, name }),
+            Some(name) => Some(Store::of_cluster(name)),
             None => Store::usual(site, namespace, notes),
         };
         let secret = |suffix: &str, keys: BTreeSet<&str>| {
             let secret = format!("{name}-{suffix}");
             let entries = keys.into_iter().map(|key| Entry {
                 key: key.to_owned(),
-                reference: store.map_or_else(Vec::new, |store| {
+                reference: store.as_ref().map_or_else(Vec::new, |store| {
                     store.reference(site, (namespace, name), (&secret, key), count == 1)
                 }),
             });
@@ -101,16 +90,9 @@ impl SecretOptions {
         let rclone_keys = has_rclone.then_some(RCLONE_CONFIG).into_iter().collect();
         let all = [secret("secret", keys), secret("rclone", rclone_keys)];
         let all: Vec<Secret> = all.into_iter().flatten().collect();
-        let api_version =
-            store.map(|_| site.api_version("ExternalSecret", "external-secrets.io/v1", notes));
-        if let Some(Store { kind, name }) = store {
-            let entries = all.iter().flat_map(|secret| &secret.entries);
-            let items: Vec<String> = entries.map(Entry::item).collect();
-            notes.push(format!(
-                "{kind} {name} must have these items: {}.",
-                items.join(", ")
-            ));
-        }
+        let api_version = store
+            .as_ref()
+            .map(|_| site.api_version("ExternalSecret", "external-secrets.io/v1", notes));
         Ok(Secrets {
             all,
             store,
@@ -119,8 +101,8 @@ impl SecretOptions {
     }
 }
 
-impl Secrets<'_> {
-    /// Returns the SealedSecrets that [`Self::sealing_steps`] create, without their data.
+impl Secrets {
+    /// Returns the SealedSecrets that [`Self::steps`] create, without their data.
     pub(super) fn sealed_secrets(&self) -> Vec<Value> {
         let sealed = self.all.iter().filter(|_| self.store.is_none());
         let objects = sealed.map(|Secret { name, .. }| {
@@ -129,28 +111,71 @@ impl Secrets<'_> {
         objects.collect()
     }
 
-    /// Returns the commands that seal the Secrets into the base. The plain Secret exists only in the
-    /// pipe. All names have been validated, so none needs quoting.
-    pub(super) fn sealing_steps(
+    /// Returns the steps that provide the values: the items to create in the store, or the commands
+    /// that seal the Secrets into the base.
+    pub(super) fn steps(
         &self,
         site: Site<'_>,
         namespace: &str,
         (base, is_kustomized): (String, bool),
+        notes: &mut Vec<String>,
     ) -> Vec<String> {
-        let sealed = self.all.iter().filter(|_| self.store.is_none());
-        let steps = sealed.flat_map(|Secret { name, entries }| {
-            let sources = entries.iter().map(|Entry { key, .. }| match key.as_str() {
+        let entries = self.all.iter().flat_map(|secret| &secret.entries);
+        if let Some(store) = &self.store {
+            let provider = store.provider(site, namespace);
+            let step = |entry: &Entry| {
+                let item = provider.describe(
+                    entry.field("key").unwrap_or_default(),
+                    entry.field("property"),
+                );
+                format!(
+                    "# For {} {}, create {item} {}",
+                    store.kind, store.name, entry.key
+                )
+            };
+            return entries.map(step).collect();
+        }
+        if self.all.is_empty() {
+            return Vec::new();
+        }
+        let keys = entries.map(|entry| entry.key.as_str());
+        let variables: Vec<&str> = keys.filter(|key| *key != RCLONE_CONFIG).collect();
+        let mut steps = Vec::new();
+        if !variables.is_empty() {
+            steps.push(format!("# Set {} in this shell", variables.join(", ")));
+        }
+        let kubeseal = kubeseal::command(site, notes);
+        for secret in &self.all {
+            let file = format!("sealed-{}.yaml", secret.name);
+            let create = secret.create_command(site, namespace);
+            steps.push(kubeseal::sealing_step(
+                &create,
+                &kubeseal,
+                &format!("{base}/{file}"),
+            ));
+            if is_kustomized {
+                steps.push(kubeseal::listing_step(&base, &file));
+            }
+        }
+        steps
+    }
+}
+
+impl Secret {
+    /// Returns the command that prints it. All names have been validated, so none needs quoting.
+    fn create_command(&self, site: Site<'_>, namespace: &str) -> String {
+        let sources = self
+            .entries
+            .iter()
+            .map(|Entry { key, .. }| match key.as_str() {
                 RCLONE_CONFIG => format!("--from-file={key}=\"$HOME/.config/rclone/{key}\""),
                 _ => format!("--from-literal={key}=\"${{{key}:?}}\""),
             });
-            let sources = sources.collect::<Vec<_>>().join(" ");
-            let (kubectl, file) = (site.kubectl(), format!("sealed-{name}.yaml"));
-            let steps = [
-                format!("{kubectl} create secret generic {name} -n {namespace} {sources} --dry-run=client -o yaml | kubeseal --format yaml > {base}/{file}"),
-                format!("echo '  - {file}' >> {base}/kustomization.yaml"),
-            ];
-            steps.into_iter().take(1 + usize::from(is_kustomized))
-        });
-        steps.collect()
+        format!(
+            "{} create secret generic {} -n {namespace} {} --dry-run=client -o yaml",
+            site.kubectl(),
+            self.name,
+            sources.collect::<Vec<_>>().join(" ")
+        )
     }
 }

@@ -15,6 +15,8 @@ pub(crate) struct Site<'a> {
     pub inventory: &'a Inventory,
     pub checkout: &'a [Declared],
     pub files: &'a Documents,
+    /// The checkout's certificates for kubeseal, from the directory that is written to.
+    pub sealing_certificates: &'a [String],
 }
 
 impl<'a> Site<'a> {
@@ -26,6 +28,7 @@ impl<'a> Site<'a> {
             inventory,
             checkout: &[],
             files: NO_FILES,
+            sealing_certificates: &[],
         }
     }
 

@@ -7,69 +7,120 @@ use super::{
     Site, Syntax,
     conventions::{Comparison, Example, Names, applications, commonest, mentions, parts},
     neighbours::origin,
+    provider::Provider,
 };
-use crate::domain::{Declared, json::text};
+use crate::{
+    domain::{Declared, distinct, distinct_by, json::text},
+    insight::graph::secrets::Writer,
+};
 
-pub(super) const CLUSTER_STORE: &str = "ClusterSecretStore";
+const CLUSTER_STORE: &str = "ClusterSecretStore";
 /// Stands for every field of an item that an ExternalSecret extracts whole.
 const EXTRACTED: &str = "extracted";
 
 /// A `secretStoreRef`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-pub(super) struct Store<'a> {
-    pub kind: &'a str,
-    pub name: &'a str,
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub(super) struct Store {
+    pub kind: &'static str,
+    pub name: String,
 }
 
-impl<'a> Store<'a> {
-    /// Returns the store of the neighbours, otherwise the only ClusterSecretStore.
-    pub(super) fn usual(site: Site<'a>, namespace: &str, notes: &mut Vec<String>) -> Option<Self> {
+impl Store {
+    pub(super) fn of_cluster(name: &str) -> Self {
+        Self {
+            kind: CLUSTER_STORE,
+            name: name.to_owned(),
+        }
+    }
+
+    /// Returns the store of the neighbours, otherwise the only ClusterSecretStore, or the only one for passwords.
+    pub(super) fn usual(site: Site<'_>, namespace: &str, notes: &mut Vec<String>) -> Option<Self> {
         let usual = site.usual(namespace, |object| {
-            let store = Self::of(object)?;
-            (store.kind == CLUSTER_STORE || object.namespace == namespace).then_some(store)
+            let mut stores = Self::used_by(object);
+            stores.retain(|store| store.kind == CLUSTER_STORE || object.namespace == namespace);
+            stores
         });
-        let only = || {
-            let mut declared = site.declared(CLUSTER_STORE);
-            let first = declared.next();
-            let first = first.filter(|first| declared.all(|one| one.name == first.name));
-            let first = first.filter(|one| Syntax::Subdomain.accepts(&one.name));
-            let in_checkout = first.map(|one| (one.name.as_str(), one.file.as_str()));
-            let (name, source) =
-                in_checkout.or_else(|| Some((site.only(CLUSTER_STORE)?, "the cluster")))?;
-            let kind = CLUSTER_STORE;
-            Some((Self { kind, name }, source))
+        let (store, source) = match usual {
+            Some(usual) => (usual.value, usual.file),
+            None => Self::only(site, notes)?,
         };
-        let (store, source) = usual.map(|usual| (usual.value, usual.file)).or_else(only)?;
         notes.push(origin(&format!("{} {}", store.kind, store.name), source));
         Some(store)
     }
 
-    fn of(object: &'a Declared) -> Option<Self> {
-        let name = object.text("/spec/secretStoreRef/name")?;
-        let kind = match object.text("/spec/secretStoreRef/kind") {
-            Some(CLUSTER_STORE) => CLUSTER_STORE,
-            _ => "SecretStore",
-        };
-        Syntax::Subdomain
-            .accepts(name)
-            .then_some(Self { kind, name })
+    /// Returns the ClusterSecretStore that needs no choice, and where it was found.
+    fn only<'a>(site: Site<'a>, notes: &mut Vec<String>) -> Option<(Self, &'a str)> {
+        let declared = site
+            .declared(CLUSTER_STORE)
+            .map(|store| (store.name.as_str(), store.file.as_str()));
+        let live = site
+            .inventory
+            .custom(CLUSTER_STORE)
+            .into_iter()
+            .flat_map(|table| table.keys());
+        let live = live.map(|key| (&*key.name, "the cluster"));
+        let mut names = Vec::new();
+        for mut stores in [Vec::from_iter(declared), Vec::from_iter(live)] {
+            stores.retain(|(name, _)| Syntax::Subdomain.accepts(name));
+            stores = distinct_by(stores, |(name, _)| *name).collect();
+            names.extend(stores.iter().map(|(name, _)| *name));
+            if stores.len() > 1 {
+                stores.retain(|(name, _)| {
+                    Self::of_cluster(name).provider(site, "").reads_passwords()
+                });
+            }
+            if let [(name, source)] = stores[..] {
+                return Some((Self::of_cluster(name), source));
+            }
+        }
+        if !names.is_empty() {
+            let names: Vec<&str> = distinct(names).collect();
+            notes.push(format!(
+                "The Secret is sealed, because no neighbour uses a store. --secret-store chooses one of {}.",
+                names.join(", ")
+            ));
+        }
+        None
     }
 
-    /// Whether the checkout has the store, and its provider looks a value up by its property.
-    fn needs_property(self, site: Site<'_>) -> bool {
-        site.checkout.iter().any(|store| {
-            store.kind() == self.kind
-                && store.name == self.name
-                && store.manifest["spec"]
-                    .to_string()
-                    .contains(".remoteRef.property")
-        })
+    /// Returns the stores of an ExternalSecret, the default one first.
+    fn used_by(object: &Declared) -> Vec<Self> {
+        let sources = Writer::declared(&object.manifest).map(|writer| writer.sources());
+        let stores = sources.into_iter().flatten().filter_map(|source| {
+            let kind = [CLUSTER_STORE, "SecretStore"]
+                .into_iter()
+                .find(|kind| source.object.kind == *kind)?;
+            Some(Self {
+                kind,
+                name: source.object.key.name.to_string(),
+            })
+        });
+        stores
+            .filter(|store| Syntax::Subdomain.accepts(&store.name))
+            .collect()
+    }
+
+    /// Returns its provider, from the checkout or else from the cluster.
+    pub(super) fn provider(&self, site: Site<'_>, namespace: &str) -> Provider {
+        let is_cluster_wide = self.kind == CLUSTER_STORE;
+        let mut declared = site.declared(self.kind);
+        if let Some(store) = declared.find(|store| {
+            store.name == self.name && (is_cluster_wide || store.namespace == namespace)
+        }) {
+            return Provider::of(&store.manifest["spec"]);
+        }
+        let namespace = if is_cluster_wide { "" } else { namespace };
+        let live = site
+            .inventory
+            .custom(self.kind)
+            .and_then(|table| table.find(namespace, &self.name));
+        live.map_or(Provider::Any, |store| Provider::of(&store.body["spec"]))
     }
 
     /// Returns the `remoteRef` for the variable `key` of the Secret `secret`. `is_only` says that the
     /// application has no other, so that the name of the application is enough for the item.
     pub(super) fn reference(
-        self,
+        &self,
         site: Site<'_>,
         (namespace, name): (&str, &str),
         (secret, key): (&str, &str),
@@ -79,7 +130,7 @@ impl<'a> Store<'a> {
         for object in site
             .checkout
             .iter()
-            .filter(|one| Store::of(one) == Some(self))
+            .filter(|one| Self::used_by(one).first() == Some(self))
         {
             let names = Names::of(object, (namespace, name)).also(&object.name, secret);
             let own = references(object).into_iter();
@@ -94,7 +145,10 @@ impl<'a> Store<'a> {
             commonest(&values)
         };
         let with_property = all.iter().filter(|one| one.value["property"].is_string());
-        let has_property = with_property.count() * 2 > all.len() || self.needs_property(site);
+        let provider = self.provider(site, namespace);
+        let has_property = provider
+            .has_own_property()
+            .unwrap_or(with_property.count() * 2 > all.len());
         let property = usual("property").filter(|_| has_property);
         // An item that the neighbours share is theirs, unless each has its own fields in it.
         let has_own_fields = property
@@ -118,6 +172,11 @@ impl<'a> Store<'a> {
         };
         // The item or the property has to tell one variable from another.
         let (item, property) = match property {
+            _ if provider == Provider::Login => {
+                let item = item.filter(is_for_key);
+                (item.unwrap_or_else(per_key), Some("password".to_owned()))
+            }
+            _ if provider == Provider::ItemAndField => (format!("{name}/{key}"), None),
             Some((fixed, count))
                 if !is_for_key(&fixed) && (count > 1 || item.as_ref().is_some_and(is_for_key)) =>
             {
@@ -133,6 +192,10 @@ impl<'a> Store<'a> {
                 (item, property.or_else(|| Some(key.to_owned())))
             }
             _ => (item.filter(is_for_key).unwrap_or_else(per_key), None),
+        };
+        let item = match provider {
+            Provider::Dashed => item.replace(['_', '.'], "-"),
+            _ => item,
         };
         let mut reference = vec![("key".to_owned(), item)];
         reference.extend(property.map(|property| ("property".to_owned(), property)));

@@ -103,7 +103,7 @@ fn a_secret_is_an_external_secret_or_a_kubeseal_command() {
     let (home, text) = seed_lab("web --image registry.example/web:1 --secret API_KEY");
     assert!(
         text.contains(
-            "--from-literal=API_KEY=\"${API_KEY:?}\" --dry-run=client -o yaml | kubeseal"
+            "--from-literal=API_KEY=\"${API_KEY:?}\" --dry-run=client -o yaml) && sealed="
         ),
         "{text}"
     );

@@ -8,6 +8,7 @@ mod files;
 mod layout;
 mod permissions;
 mod policy;
+mod secrets;
 mod vm;
 
 use std::{

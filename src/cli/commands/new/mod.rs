@@ -114,6 +114,7 @@ fn generate(
     let site = Site {
         checkout: &survey.objects,
         files: &survey.files,
+        sealing_certificates: &survey.sealing_certificates,
         profile: &ctx.profile,
         inventory: snapshot.map_or(&no_cluster, |snapshot| &snapshot.inventory),
     };
