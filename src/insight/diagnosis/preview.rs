@@ -9,7 +9,7 @@ use super::{
     rules::{
         network::{network_policy, routes, service},
         pod::config_refs,
-        secret_writers,
+        secrets::conflict,
         storage::pvc,
     },
     spec::addresses,
@@ -174,7 +174,7 @@ pub(crate) fn needs(object: &Object) -> Vec<(&'static str, ObjectRef)> {
             }))
         }
         (Object::Custom(writer), _) => Vec::from_iter(
-            secret_writers::merged_into(writer)
+            conflict::merged_into(writer)
                 .map(|secret| ("has the creationPolicy Merge, and so needs", secret)),
         ),
         _ => Vec::new(),
@@ -276,7 +276,7 @@ fn compare(cx: &mut Context<'_>, object: &Object) {
         Object::Claim(claim) if claim.phase != "Bound" => pvc::before_creation(cx, claim),
         _ => {}
     }
-    secret_writers::examine(cx, object);
+    conflict::examine(cx, object);
     let Some(pod) = pod_of(object).filter(|_| is_active(object)) else {
         return;
     };

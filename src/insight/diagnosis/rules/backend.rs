@@ -35,12 +35,18 @@ pub(crate) fn examine(cx: &mut Context<'_>, object: &Custom) {
             .statuses
             .iter()
             .flat_map(|status| log_tail::last_errors(cx, pod, status));
-        for mut error in errors.take(3).collect::<Vec<Signal>>() {
+        let errors: Vec<Signal> = errors.take(3).collect();
+        for error in &errors {
             cx.support_since(Mark::START, error.evidence());
-            if pod.is_ready() {
-                error.weight = 0.9;
-                cx.match_runbooks(&error);
-            }
+        }
+        // A server that runs has outlived its older errors.
+        if let Some(newest) = errors.first()
+            && pod.is_ready()
+        {
+            cx.match_runbooks(&Signal {
+                weight: 0.9,
+                ..newest.clone()
+            });
         }
     }
     let reference = object.reference();

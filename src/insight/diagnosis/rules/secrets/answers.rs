@@ -197,7 +197,8 @@ fn is_known_answer(cx: &mut Context<'_>, store: &Custom, failure: &Failure) -> b
     cx.has_root_cause_since(before, confidence::LIKELY)
 }
 
-/// Reports an answer at the provider's workload, or at the store if the provider runs elsewhere.
+/// Reports an answer at the provider's workload, unless its log has the cause. The store stands for a
+/// provider that runs elsewhere.
 fn quote_answer(cx: &mut Context<'_>, store: &Custom, failure: &Failure, victims: Victims) {
     let cause = causes::SECRET_PROVIDER_FAILS;
     let evidence = vec![failure.signal.evidence()];
@@ -211,10 +212,16 @@ fn quote_answer(cx: &mut Context<'_>, store: &Custom, failure: &Failure, victims
     let Some(pod) = pods.iter().find(|pod| pod.is_ready()) else {
         return report.add(cx, cause, &store.reference(), &[]);
     };
+    let before = cx.findings.mark();
     for status in &pod.statuses {
         cx.request_log(pod, &status.name);
-        let errors = log_tail::last_errors(cx, pod, status);
-        report.evidence.extend(errors.first().map(Signal::evidence));
+        if let Some(error) = log_tail::last_errors(cx, pod, status).first() {
+            cx.match_runbooks(error);
+            report.evidence.push(error.evidence());
+        }
+    }
+    if cx.has_root_cause_since(before, confidence::STRONG) {
+        return;
     }
     let server = cx.inventory().workload_of(&pod.reference());
     let image = pod

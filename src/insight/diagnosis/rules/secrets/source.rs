@@ -15,7 +15,7 @@ use crate::{
                 signal::field,
             },
             lookup::{conditions, similar, success},
-            rules::{self, custom_resource},
+            rules::{self, backend, custom_resource},
         },
         graph::secrets::{SourceRef, Writer},
         status::{self, Status},
@@ -268,6 +268,8 @@ pub(super) fn examine(cx: &mut Context<'_>, source: &Custom) -> Option<bool> {
         let is_own = |found: &Finding| found.object == reference;
         cx.explain(is_own, deeper, confidence::STRONG);
         cx.support_since(deeper, failure.signal.evidence());
+    } else {
+        backend::examine(cx, source);
     }
     Some(true)
 }

@@ -348,3 +348,13 @@ fn the_stages_show_where_the_secret_is_stuck() {
         "store ● ─ ExternalSecret ✖ ─ Secret ○ ─ users ○"
     );
 }
+
+#[test]
+fn the_log_of_a_ready_provider_says_why_it_fails() {
+    let log = "ERROR Vault is sealed\n".repeat(3);
+    let not_ready = store_not_ready(with_store(), "status 500").log("api", &log);
+    assert_from_both_ends(&not_ready, "vault-sealed", "Deployment/api");
+    let ready =
+        without_secret(failing(with_store(), "db", "endpoint gave error 500")).log("api", &log);
+    assert_from_both_ends(&ready, "vault-sealed", "Deployment/api");
+}
