@@ -10,7 +10,8 @@
 #                               read access. Without it, set no-kubelet-stats under [kube].
 #   patch on persistentvolumes  keeping volumes. It can also have a Released PV's data deleted.
 #   get on secrets              --read-secrets, the keys in a Secret's details, and whether a new pod's Secrets exist
-#   list on secrets             the policy checks of Secrets. It lets the account read every Secret.
+#   list on secrets             the policy checks of Secrets, and in the namespace of Sealed Secrets whether its
+#                               keys exist. It lets the account read every Secret there.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

@@ -3,7 +3,7 @@
 use std::{collections::BTreeSet, sync::Arc};
 
 use super::{
-    Inventory, ObjectChange, Update,
+    Inventory, KeyList, ObjectChange, Update,
     change_detection::{UpdateEffect, effect_of},
 };
 use crate::domain::*;
@@ -126,6 +126,9 @@ impl Inventory {
         if let Some((installation, details)) = PveDetails::of_record(&object) {
             Arc::make_mut(&mut self.pve_details).insert(installation, Arc::new(details));
             return;
+        }
+        if let Some(list) = KeyList::of_record(&object) {
+            return self.put_key_list(list);
         }
         if !self.is_repeat(&object) && !self.is_same_crash(&object) {
             self.changes.record_object(&object);

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{Inventory, SourceId, Table};
+use super::{Inventory, SourceId, Table, sealing_keys::SEALING_KEYS};
 use crate::domain::{
     ApiKind, CompactSort, Custom, Freshness, KIND_RECORD, Kind, ObjectRef, ReadState, Text,
     UNDISCOVERED_KINDS, group_of, known_kind,
@@ -53,7 +53,11 @@ impl Inventory {
             let reason = ReadState::from_record(record)?.incomplete_reason()?;
             Some((record.meta.name().clone(), reason))
         });
-        Kind::ALL.iter().filter_map(unread).chain(others).collect()
+        let keys = self
+            .key_lists()
+            .filter_map(|list| Some((SEALING_KEYS.into(), list.why_not_read()?)));
+        let watched = Kind::ALL.iter().filter_map(unread);
+        watched.chain(others).chain(keys).collect()
     }
 
     /// Why a kind could not be read completely. `None` also while it is loading, and if the server

@@ -20,6 +20,7 @@ mod messages;
 mod monitoring;
 mod reads;
 mod recorded;
+mod sealing_keys;
 mod server_table;
 mod source_path;
 mod sources;
@@ -41,6 +42,7 @@ pub(crate) use messages::{MessageSubject, UNNAMED};
 pub(crate) use monitoring::{FiringAlerts, Monitoring, MonitoringServer, MonitoringUpdate};
 pub(crate) use reads::{Backend, NO_CLUSTER, Part, ReadRecord, ReadStage, Unanswered};
 pub(crate) use recorded::Cached;
+pub(crate) use sealing_keys::{KeyList, SEALING_KEY_LABEL, SealingKey};
 pub(crate) use server_table::{
     ColumnContent, ServerCell, ServerColumn, ServerRow, ServerTable, TableQuery,
 };

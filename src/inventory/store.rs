@@ -83,6 +83,8 @@ pub struct Inventory {
     pub(super) pve_details: Arc<BTreeMap<Text, Arc<PveDetails>>>,
     pub(super) keeping: Arc<super::Keeping>,
     pub(super) lost_volumes: Arc<Vec<super::LostVolume>>,
+    /// The keys of Sealed Secrets, by the namespace of their controller.
+    pub(super) key_lists: Arc<BTreeMap<Text, super::KeyList>>,
     pub(super) monitoring: super::Monitoring,
     pub(super) usage_log: super::usage::UsageLog,
     pub(super) version: u64,

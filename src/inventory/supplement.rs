@@ -82,6 +82,8 @@ pub(crate) struct Basis {
     pub objects: BTreeSet<ObjectRef>,
     /// The objects of which only their existence counts.
     pub required: BTreeSet<ObjectRef>,
+    /// Whether the keys of Sealed Secrets are listed again. It comes only with other lists.
+    pub has_sealing_keys: bool,
 }
 
 impl Basis {

@@ -7,6 +7,7 @@ use tokio::sync::mpsc;
 
 use crate::{
     domain::{Kind, Text},
+    insight::graph::secrets::is_sealing_controller,
     inventory::Update,
     sources::kube::{
         ConnectError, KubeReader, KubeSettings, KubeSource, KubeconfigRef, LogQuery, Logins,
@@ -33,6 +34,7 @@ pub fn follow(
         tx,
         Preview::PodTable,
         ReadMode::Watch,
+        is_sealing_controller,
     )
 }
 

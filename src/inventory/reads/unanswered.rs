@@ -3,7 +3,7 @@
 use super::{Backend, Part, ReadRecord, ReadStage, Unanswered};
 use crate::{
     domain::{Freshness, Kind, ReadState, Text, counted},
-    inventory::{Inventory, SourceId, SourceState},
+    inventory::{Inventory, SourceId, SourceState, sealing_keys::SEALING_KEYS},
 };
 
 const NO_RESPONSE: &str = "no response yet";
@@ -107,14 +107,13 @@ impl Inventory {
             Some((Part::Kind(kind.as_str().into()), missing))
         });
         let others = self.records().filter_map(|record| {
-            let missing = match ReadState::from_record(record)? {
-                ReadState::Loading => no_response(),
-                ReadState::Failed(reason) => (ReadStage::Failed, reason),
-                _ => return None,
-            };
+            let missing = unfinished(&ReadState::from_record(record)?)?;
             Some((Part::Kind(record.meta.name().clone()), missing))
         });
-        watched.chain(others).collect()
+        let keys = self
+            .key_lists()
+            .filter_map(|list| Some((Part::Kind(SEALING_KEYS.into()), unfinished(&list.state)?)));
+        watched.chain(others).chain(keys).collect()
     }
 
     fn missing_apps(&self, instance: &Text) -> Vec<(Part, Outstanding)> {
@@ -162,6 +161,14 @@ fn outstanding(state: &SourceState) -> Option<Outstanding> {
         SourceState::Unreachable { why, .. } => (ReadStage::Failed, why.to_string()),
         SourceState::Refused { why, advice } => (ReadStage::Failed, format!("{why}; {advice}")),
     })
+}
+
+fn unfinished(state: &ReadState) -> Option<Outstanding> {
+    match state {
+        ReadState::Loading => Some(no_response()),
+        ReadState::Failed(reason) => Some((ReadStage::Failed, reason.clone())),
+        _ => None,
+    }
 }
 
 fn no_response() -> Outstanding {

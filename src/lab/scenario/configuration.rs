@@ -52,6 +52,26 @@ pub(super) fn build(world: &World, at: Timestamp) {
         json!({"kind": "Secret", "metadata": meta("sonarr-api"), "type": "Opaque", "data": key}),
         at,
     );
+    add_sealing_keys(world, at);
+}
+
+/// The controller of Sealed Secrets creates a key in its namespace when it first starts.
+fn add_sealing_keys(world: &World, at: Timestamp) {
+    for deployment in world.all("Deployment") {
+        if text(&deployment, "/metadata/name") != "sealed-secrets-controller" {
+            continue;
+        }
+        let meta = json!({
+            "namespace": text(&deployment, "/metadata/namespace"),
+            "name": "sealed-secrets-keyb7x2m",
+            "labels": {"sealedsecrets.bitnami.com/sealed-secrets-key": "active"},
+        });
+        let value = "bm90IGEgcmVhbCBrZXk=";
+        let data = json!({"tls.crt": value, "tls.key": value});
+        let key =
+            json!({"kind": "Secret", "metadata": meta, "type": "kubernetes.io/tls", "data": data});
+        put(world, key, at);
+    }
 }
 
 /// Whether a CRD defines a kind. The others are built into Kubernetes or OpenShift.

@@ -5,6 +5,7 @@ use tokio::{sync::mpsc, task::JoinSet};
 use super::kube_settings;
 use crate::{
     domain::{Freshness, Kind},
+    insight::graph::secrets::is_sealing_controller,
     inventory::Update,
     runtime::{backends, context::Ctx},
     sources::kube::{self, ConnectError, KubeSource, Preview, ReadMode},
@@ -26,18 +27,24 @@ pub(crate) fn start_sources(
     preview: Preview,
     mode: ReadMode,
 ) -> Result<(Option<KubeSource>, JoinSet<()>), ConnectError> {
-    let cluster =
-        match kube::follow_with(kube_settings(ctx), ctx.logins(), tx.clone(), preview, mode) {
-            Ok(source) => Some(source),
-            Err(ConnectError::NoKubeconfig) if needs_no_cluster(ctx) => {
-                for kind in Kind::ALL.iter().copied() {
-                    // the channel is new, and has room for every kind
-                    tx.try_send(Update::Freshness(kind, Freshness::NotConfigured))
-                        .ok();
-                }
-                None
+    let cluster = match kube::follow_with(
+        kube_settings(ctx),
+        ctx.logins(),
+        tx.clone(),
+        preview,
+        mode,
+        is_sealing_controller,
+    ) {
+        Ok(source) => Some(source),
+        Err(ConnectError::NoKubeconfig) if needs_no_cluster(ctx) => {
+            for kind in Kind::ALL.iter().copied() {
+                // the channel is new, and has room for every kind
+                tx.try_send(Update::Freshness(kind, Freshness::NotConfigured))
+                    .ok();
             }
-            Err(err) => return Err(err),
-        };
+            None
+        }
+        Err(err) => return Err(err),
+    };
     Ok((cluster, backends::follow(ctx, tx)))
 }

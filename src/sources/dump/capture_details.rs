@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use crate::{
     domain::{ConfigData, Custom, Key, LogBook, LogKey, Lookup, SecretData, Text},
-    inventory::{Detail, DetailKey, Inventory},
+    inventory::{Detail, DetailKey, Inventory, KeyList},
     sources::kube::Translator,
 };
 
@@ -26,6 +26,9 @@ pub(crate) struct CaptureDetails {
     /// The logs whose older lines were not read: namespace, pod, container, and whether it is the
     /// previous one.
     partial_logs: Vec<(Text, Text, Text, bool)>,
+    /// The names, labels and ages of the keys of Sealed Secrets.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    sealing: Vec<KeyList>,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -61,6 +64,7 @@ impl CaptureDetails {
             partial_logs: partial
                 .map(|key| (key.namespace, key.pod, key.container, key.previous))
                 .collect(),
+            sealing: inventory.key_lists().cloned().collect(),
             ..Self::default()
         };
         for (key, _) in inventory.details().iter() {
@@ -106,6 +110,9 @@ impl CaptureDetails {
 
     /// Adds the contents to a dump whose other files have been read.
     pub(super) fn apply(self, inventory: &mut Inventory, logs: &mut LogBook) {
+        for list in self.sealing {
+            inventory.put_key_list(list);
+        }
         let details = inventory.details_mut();
         for entry in self.config_maps {
             let key = DetailKey::ConfigMap(entry.key());

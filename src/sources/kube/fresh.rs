@@ -77,6 +77,15 @@ impl KubeReader {
             }
         }
 
+        if basis.has_sealing_keys {
+            for list in stored.key_lists() {
+                match self.list_keys_again(list).await {
+                    Ok(list) => inventory.put_key_list(list),
+                    Err(err) => return failed("the sealing keys".into(), err.into()),
+                }
+            }
+        }
+
         let required = stream::iter(basis.required)
             .map(|object: ObjectRef| async move { (self.exists(stored, &object).await, object) });
         let mut required = required.buffered(CONCURRENT);

@@ -10,6 +10,7 @@ mod object_list;
 mod other_kinds;
 mod reader;
 mod routes;
+mod sealing_keys;
 mod server_table;
 mod source;
 mod translate;

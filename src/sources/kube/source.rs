@@ -23,6 +23,7 @@ use super::{
     metrics,
     other_kinds::OtherKinds,
     reader::KubeReader,
+    sealing_keys::{IsController, KeyWatches},
     translate::SharedTranslator,
     watch::{NamespaceWatchers, PartialAccess, Watcher, pod_table},
 };
@@ -77,6 +78,7 @@ pub(crate) fn follow_with(
     tx: mpsc::Sender<Update>,
     preview: Preview,
     mode: ReadMode,
+    is_sealing_controller: IsController,
 ) -> Result<KubeSource, ConnectError> {
     let connection = kubeconfig::context(&settings)?;
     let log = StateLog::new(&SourceId::Kube);
@@ -128,7 +130,17 @@ pub(crate) fn follow_with(
         permissions: permissions.clone(),
     };
     tasks.spawn(health_checker.run(log).boxed());
+    let key_watches = KeyWatches {
+        getter: getter.clone(),
+        health: health.clone(),
+        mode: mode.clone(),
+        tx: tx.clone(),
+        is_controller: is_sealing_controller,
+    };
+    let (deployment_tx, deployment_rx) = mpsc::channel(1);
+    tasks.spawn(key_watches.run(deployment_rx).boxed());
     let cluster = ClusterTasks {
+        deployment_tx,
         settings,
         mode,
         connection,
@@ -158,6 +170,8 @@ struct ClusterTasks {
     connection: Context,
     getter: Getter,
     tx: mpsc::Sender<Update>,
+    /// Leads to `tx` through [`KeyWatches`].
+    deployment_tx: mpsc::Sender<Update>,
     health: watch::Receiver<Health>,
     served: Arc<RwLock<Served>>,
     /// Notified whenever `served` was read again.
@@ -363,7 +377,7 @@ impl ClusterTasks {
                 }
                 Some(_) => {
                     tracing::debug!(kind = kind.as_str(), "kind is not served");
-                    self.tx
+                    self.sender(kind)
                         .send(Update::Freshness(kind, Freshness::NotInstalled))
                         .await
                         .ok();
@@ -373,6 +387,13 @@ impl ClusterTasks {
             if self.tx.is_closed() {
                 return;
             }
+        }
+    }
+
+    fn sender(&self, kind: Kind) -> &mpsc::Sender<Update> {
+        match kind {
+            Kind::Deployment => &self.deployment_tx,
+            _ => &self.tx,
         }
     }
 
@@ -389,7 +410,7 @@ impl ClusterTasks {
             path,
             namespace,
             mode: self.mode.clone(),
-            tx: self.tx.clone(),
+            tx: self.sender(kind).clone(),
             health: self.health.clone(),
             partial,
             translator: self.translator.clone(),
@@ -408,7 +429,7 @@ impl ClusterTasks {
         let prefix = self.served.read().await.prefix(kind).map(str::to_owned);
         let Some(prefix) = prefix.filter(|_| resource.namespaced) else {
             let forbidden = Update::Freshness(kind, Freshness::Forbidden(denial));
-            self.tx.send(forbidden).await.ok();
+            self.sender(kind).send(forbidden).await.ok();
             return tokio::time::sleep(RECHECK_INTERVAL).await;
         };
         self.needs_permissions.notify_one();
@@ -419,7 +440,7 @@ impl ClusterTasks {
         let selection = self.selected_namespace.clone();
         NamespaceWatchers::new(
             kind,
-            self.tx.clone(),
+            self.sender(kind).clone(),
             denial,
             self.permissions.clone(),
             watcher,

@@ -11,3 +11,4 @@ mod other_kinds;
 mod outages;
 mod proxmox;
 mod roles;
+mod sealing_keys;
