@@ -8,14 +8,21 @@ use super::{
 };
 use crate::{
     domain::{
+        Kind, counted,
         declared::manifest::{
-            annotation, destination_cluster, is_application, is_custom, kind, namespace, object_of,
+            annotation, destination_cluster, destination_namespace, is_application, is_custom,
+            kind, namespace, object_of,
         },
+        distinct,
         edit::FieldPath,
         fate::{Confirmation, Fate, LeftBecause, Recreation},
-        json::name,
+        json::{items, name, text},
     },
-    insight::volumes::operators::{Destruction, Storage, Transition, destructions},
+    insight::{
+        graph::secrets::{Operator, is_named_after_sealed_secrets},
+        volumes::operators::{Destruction, Storage, Transition, destructions},
+    },
+    inventory::SEALING_KEY_LABEL,
 };
 
 const NOT_CHECKED: &str = "The volumes and their backups were not checked";
@@ -109,6 +116,9 @@ pub(crate) fn without_cluster(syncs: &Syncs) -> Vec<ObjectResult> {
                 severity,
                 format!("{how}, and perhaps its data. {NOT_CHECKED}"),
             ));
+        } else if let Some(effect) = lost_sealing_keys(change, syncs) {
+            let reason = format!("{how}{effect}. No backup was checked");
+            results.push(loss(change, severity, reason));
         } else if is_automatic && contents.is_empty() && may_have_data(change.before) {
             results.push(change.not_checked(CheckKind::Data, "which PVCs are deleted with it"));
         }
@@ -155,6 +165,88 @@ fn volumes_in<'a>(container: Changed<'a>, syncs: &'a Syncs) -> Vec<&'a Value> {
                 && (is_volume(manifest) || has_pvc_templates(manifest))
         })
         .collect()
+}
+
+/// Returns the manifests and the Applications for the cluster of an object, from before and after the push.
+fn manifests_beside<'a>(object: Changed<'a>, syncs: &'a Syncs) -> Vec<&'a Value> {
+    let cluster = destination_cluster(&object.sync.app);
+    let mut manifests = Vec::new();
+    for sync in &syncs.all {
+        if destination_cluster(&sync.app) == cluster {
+            manifests.push(&sync.app);
+            manifests.extend(sync.before.values().chain(sync.after.values()));
+        }
+    }
+    if cluster.is_empty() {
+        manifests.extend(syncs.others.iter().map(|(_, manifest)| manifest));
+    }
+    manifests
+}
+
+/// Returns the namespace into which a manifest installs the controller of Sealed Secrets, if it does.
+fn sealing_namespace(manifest: &Value) -> Option<&str> {
+    let spec = &manifest["spec"];
+    if is_application(manifest) {
+        let mut sources = items(&spec["sources"]).iter().chain([&spec["source"]]);
+        if sources.any(|source| source["chart"] == "sealed-secrets") {
+            return Some(destination_namespace(manifest));
+        }
+    }
+    let is_controller = |container: &Value| {
+        Operator::SealedSecrets.is_controller(
+            text(&container["name"]),
+            text(&container["image"]),
+            "",
+        )
+    };
+    let containers = items(&spec["template"]["spec"]["containers"]);
+    if containers.iter().any(is_controller) {
+        return Some(namespace(manifest));
+    }
+    None
+}
+
+/// Says what is lost if an object is a sealing key or the namespace of the keys, and the checkout has
+/// SealedSecrets. It is worded to follow how the object is deleted.
+fn lost_sealing_keys(change: Changed<'_>, syncs: &Syncs) -> Option<String> {
+    let deleted = change.before;
+    let is_key =
+        kind(deleted) == "Secret" && deleted["metadata"]["labels"][SEALING_KEY_LABEL] == "active";
+    if !is_key && kind(deleted) != "Namespace" {
+        return None;
+    }
+    let manifests = manifests_beside(change, syncs);
+    let known: Vec<&str> = manifests
+        .iter()
+        .copied()
+        .filter_map(sealing_namespace)
+        .collect();
+    let is_named_so = |manifest: &&Value| {
+        is_application(manifest)
+            && is_named_after_sealed_secrets(name(manifest))
+            && destination_namespace(manifest) == name(deleted)
+    };
+    let keys = if is_key {
+        ". It is a sealing key of Sealed Secrets"
+    } else if known.contains(&name(deleted)) {
+        ", and with it the sealing keys of Sealed Secrets"
+    } else if known.is_empty()
+        && (is_named_after_sealed_secrets(name(deleted)) || manifests.iter().any(is_named_so))
+    {
+        ", and by its name it holds the sealing keys of Sealed Secrets"
+    } else {
+        return None;
+    };
+    let sealed = manifests
+        .into_iter()
+        .filter(|manifest| kind(manifest) == Kind::SealedSecret.as_str());
+    match distinct(sealed.map(object_of)).count() {
+        0 => None,
+        count => Some(format!(
+            "{keys}. A new key cannot decrypt the {} in the checkout",
+            counted(count, "SealedSecret")
+        )),
+    }
 }
 
 fn scale_down(change: Changed<'_>) -> Option<ObjectResult> {

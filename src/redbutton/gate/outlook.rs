@@ -255,7 +255,11 @@ impl Summary {
         let sources = deleted()
             .filter(|pvc| !pvc.is_unsaved())
             .flat_map(|pvc| &pvc.backup.source);
-        let backups: BTreeSet<&str> = sources.map(|(_, name)| &**name).collect();
+        let secrets = self.volumes.secrets.iter();
+        let of_secrets = secrets
+            .filter(|secret| !secret.is_unsaved())
+            .flat_map(|secret| &secret.backup.source);
+        let backups: BTreeSet<&str> = sources.chain(of_secrets).map(|(_, name)| &**name).collect();
         let names = join_truncated(&Vec::from_iter(&backups), 3);
         let restore = match backups.len() {
             0 => "restore the backup".into(),
@@ -268,7 +272,7 @@ impl Summary {
             "data without a backup cannot be brought back".into()
         } else if self.volumes.unsaved() == DataAtRisk::Stays {
             "find the data in the storage, and bind it by hand".into()
-        } else if deleted().next().is_some() {
+        } else if deleted().next().is_some() || !backups.is_empty() {
             restore
         } else if pvcs().any(|pvc| pvc.is_kept()) {
             "open the menu of the kept PV, and bring the volume back".into()

@@ -21,6 +21,21 @@ pub(crate) struct DeletedPvc {
     pub by: DeletedBy,
 }
 
+/// A sealing key, or a Secret that its writer cannot write again, which a change deletes.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct LostSecret {
+    pub secret: Key,
+    /// What its loss means, as a sentence.
+    pub effect: String,
+    pub backup: Coverage,
+}
+
+impl LostSecret {
+    pub(crate) fn is_unsaved(&self) -> bool {
+        self.backup.status != BackupStatus::Proven
+    }
+}
+
 /// What deletes the data of a PVC.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum DeletedBy {
@@ -111,13 +126,14 @@ pub(crate) struct KeepingUse {
     pub would_help: bool,
 }
 
-/// The volumes that a change deletes or may delete.
+/// The volumes that a change deletes or may delete, and the Secrets that are data.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct DataEffect {
     pvcs: BTreeMap<Key, DeletedPvc>,
     /// What happens to data without a proven backup, including data that no known PVC holds.
     unsaved: DataAtRisk,
     spared: Vec<DeletedPvc>,
+    pub secrets: Vec<LostSecret>,
     pub keeping: KeepingUse,
 }
 
@@ -132,6 +148,7 @@ impl DataEffect {
             pvcs: pvcs.map(|pvc| (pvc.pvc.clone(), pvc.clone())).collect(),
             unsaved: plan.unsaved,
             spared: plan.spared_pvcs().cloned().collect(),
+            secrets: plan.lost_secrets.clone(),
             keeping: plan.keeping,
         }
     }
@@ -156,7 +173,7 @@ impl DataEffect {
     }
 
     pub(crate) fn reaches_data(&self) -> bool {
-        self.needs_override() || !self.pvcs.is_empty()
+        self.needs_override() || !self.pvcs.is_empty() || !self.secrets.is_empty()
     }
 
     /// Returns the least that has to be kept to spare PVCs the override.

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet, HashSet};
 use super::{
     api_resource::ApiResource,
     batch::{self, ObjectImpact},
-    data_effect::{DeletedBy, DeletedPvc, KeepingUse},
+    data_effect::{DeletedBy, DeletedPvc, KeepingUse, LostSecret},
     git_way::{GitField, GitWay},
     prediction::{Predicted, Prediction},
     stakes::Loss,
@@ -60,6 +60,8 @@ pub(crate) struct OperationPlan {
     pub(in crate::redbutton) loss: Loss,
     /// The way back for its last target, where that is more exact than its operation's.
     pub(in crate::redbutton) undo: Option<String>,
+    /// The way back for all its targets, where what becomes of Secrets decides it.
+    pub(in crate::redbutton) joint_undo: Option<&'static str>,
     /// What becomes of each object.
     predictions: Vec<Predicted>,
     /// The pods that it stops.
@@ -82,6 +84,8 @@ pub(crate) struct OperationPlan {
     volumes: Vec<DeletedPvc>,
     /// Those that take neither typed text nor a confirmation.
     spared: Vec<DeletedPvc>,
+    /// The Secrets that it deletes, and that exist nowhere else.
+    pub(in crate::redbutton) lost_secrets: Vec<LostSecret>,
     pub(in crate::redbutton) keeping: KeepingUse,
     /// How certain the deletions are that the planner is adding.
     pub(in crate::redbutton) certainty: Certainty,
@@ -170,6 +174,7 @@ impl OperationPlan {
             impact: Vec::new(),
             loss: operation.spec().stakes.loss,
             undo: None,
+            joint_undo: None,
             predictions: Vec::new(),
             stopped: BTreeSet::new(),
             scopes: BTreeSet::new(),
@@ -181,6 +186,7 @@ impl OperationPlan {
             unsaved: DataAtRisk::Nothing,
             volumes: Vec::new(),
             spared: Vec::new(),
+            lost_secrets: Vec::new(),
             keeping: KeepingUse::default(),
             certainty: Certainty::Known,
             prunes_nothing: false,
@@ -241,6 +247,7 @@ impl OperationPlan {
             .and_then(|it| it.undo(self.targets.len() == 1));
         let is_for_all = self.targets.len() == 1 || self.operation.is_guided();
         predicted
+            .or(self.joint_undo)
             .map(Into::into)
             .or_else(|| self.undo.clone().filter(|_| is_for_all))
     }
@@ -276,9 +283,11 @@ impl OperationPlan {
         self.volumes.iter()
     }
 
-    /// Whether it deletes a PVC, or may delete one that was not read.
+    /// Whether it deletes a PVC or the only copy of a Secret, or may delete a PVC that was not read.
     pub(crate) fn deletes_data(&self) -> bool {
-        self.unsaved > DataAtRisk::Nothing || !self.volumes.is_empty()
+        self.unsaved > DataAtRisk::Nothing
+            || !self.volumes.is_empty()
+            || !self.lost_secrets.is_empty()
     }
 
     /// Adds the impact lines, the results and the volumes of a change that this one causes.
@@ -291,6 +300,7 @@ impl OperationPlan {
             .extend(caused.premises.required.iter().cloned());
         self.premises.unread.extend(&caused.premises.unread);
         self.destructions.extend(caused.destructions);
+        self.lost_secrets.extend(caused.lost_secrets);
         self.volumes.extend_from_slice(&caused.volumes);
         self.spared.extend_from_slice(&caused.spared);
         self.keeping.is_relied_on |= caused.keeping.is_relied_on;

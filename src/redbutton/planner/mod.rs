@@ -216,6 +216,12 @@ fn build(
     }
     out.add_object_impacts(impacts);
     impact::last_copy::of(&mut out, &cx);
+    let mut alone = Vec::new();
+    if operation == Operation::DELETE_ALONE {
+        alone.extend(found.iter().map(Object::reference));
+    }
+    impact::secrets::of_deletion(&mut out, &cx, &alone);
+    impact::secrets::of_stopped_controllers(&mut out, &cx);
     impact::write_scope::add_pvcs(&mut out, &cx);
     let scope = scope(&out.targets);
     Ok(out.finish(scope))

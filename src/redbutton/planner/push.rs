@@ -384,6 +384,7 @@ impl<'a> PushPlanner<'a> {
         for line in &mut sync.impact {
             line.prepend(&format!("{name}: "));
         }
+        self.plan.joint_undo = sync.joint_undo.or(self.plan.joint_undo);
         self.plan.include(sync);
         // the pods that hold one PVC may belong to several Applications
         let shared = caused::of_stopped(inventory, profile, &self.plan, self.now);
@@ -490,9 +491,14 @@ impl OperationPlan {
         };
         let is_lost = self.unsaved == DataAtRisk::Lost;
         let destructions = distinct(self.destructions.iter().cloned());
+        let secrets = data.secrets.iter().map(|lost| {
+            let text = format!("{}. Backup: {}", lost.effect, lost.backup.reason);
+            (Kind::Secret.at(&lost.secret), lost.is_unsaved(), text)
+        });
         let mut losses: Vec<_> = destructions
             .map(|(object, effect)| (object, is_lost, effect))
             .chain(data.pvcs().map(describe))
+            .chain(secrets)
             .collect();
         if let Some(target) = self.targets.first()
             && is_lost

@@ -159,3 +159,30 @@ spec:
     repository.write("sites/c/kustomization.yaml", "resources: [absent.yaml]");
     assert_says(&repository, 2, &["sites/c does not build"]);
 }
+
+#[test]
+fn pruning_the_namespace_of_the_sealing_keys_is_stopped() {
+    let namespace =
+        |name: &str| format!("---\napiVersion: v1\nkind: Namespace\nmetadata: {{name: {name}}}\n");
+    let sealed = "---\napiVersion: bitnami.com/v1alpha1\nkind: SealedSecret\nmetadata: {name: login, namespace: shop}\nspec: {}\n";
+    let controller = "---\napiVersion: apps/v1\nkind: Deployment\nmetadata: {name: unsealer, namespace: vault}\nspec:\n  selector: {matchLabels: {app: unsealer}}\n  template:\n    metadata: {labels: {app: unsealer}}\n    spec: {containers: [{name: main, image: 'example/sealed-secrets-controller:1'}]}\n";
+    let both = format!("{sealed}{controller}");
+    for (pruned, staying, is_stopped) in [
+        ("vault", &*both, true),
+        ("sealed-secrets", sealed, true),
+        ("sealed-secrets", &both, false),
+        ("vault", sealed, false),
+        ("sealed-secrets", "", false),
+    ] {
+        let Some(repository) = shop(&(namespace(pruned) + staying)) else {
+            return;
+        };
+        repository.write(MORE, staying);
+        if is_stopped {
+            assert_says(&repository, 2, &["sealing keys", "1 SealedSecret"]);
+        } else {
+            let printed = assert_says(&repository, 3, &["which PVCs"]);
+            assert!(!printed.contains("sealing key"), "{printed}");
+        }
+    }
+}

@@ -175,7 +175,7 @@ async fn confirm_loss(
     }
     if !at_terminal() {
         return Err(refuse(
-            &"a push that can delete a volume needs a confirmation, but there is no terminal",
+            &"a push that can delete data needs a confirmation, but there is no terminal",
         ));
     }
     let judgement = judge_line(line, &Registry::parse("git push*"));

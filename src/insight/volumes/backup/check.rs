@@ -96,7 +96,7 @@ impl<'a> Backups<'a> {
                 best = Some(coverage);
             }
         }
-        let mut fallback = self.without_backups(pvc);
+        let mut fallback = self.without_backups(pvc.meta.namespace());
         if let Some(best) = best
             .as_ref()
             .filter(|it| deleted.is_some() && it.copy.is_some())
@@ -136,10 +136,9 @@ impl<'a> Backups<'a> {
         backups.filter(|backup| backup.filters.includes_namespace(pvc.meta.namespace()))
     }
 
-    /// Returns the coverage of a PVC that no Backup and no snapshot applies to.
-    fn without_backups(&self, pvc: &Claim) -> Coverage {
+    /// Returns the coverage of an object that no Backup and no snapshot applies to.
+    pub(super) fn without_backups(&self, namespace: &str) -> Coverage {
         use BackupStatus::{None, Unknown};
-        let namespace = pvc.meta.namespace();
         match self.inventory.freshness(Kind::Backup) {
             Freshness::Live(_) => {
                 let excluded = self.backups.iter().find_map(|backup| {
@@ -179,7 +178,7 @@ impl<'a> Backups<'a> {
         }
     }
 
-    fn limit_age(&self, mut coverage: Coverage) -> Coverage {
+    pub(super) fn limit_age(&self, mut coverage: Coverage) -> Coverage {
         let days = self.max_age_days;
         let limit = SignedDuration::from_hours(24 * i64::from(days));
         if let Some((at, name)) = &coverage.source
@@ -438,7 +437,7 @@ impl<'a> Backups<'a> {
 
     /// Returns the reason that a Backup which has the data cannot count as proven, and the best
     /// status that it can still have.
-    fn caveat(&self, backup: &Custom) -> Option<Finding> {
+    pub(super) fn caveat(&self, backup: &Custom) -> Option<Finding> {
         let is_stale = |kind| matches!(self.inventory.freshness(kind), Freshness::Stale { .. });
         if is_stale(Kind::Backup) || is_stale(Kind::BackupLocation) {
             return Some((

@@ -6,7 +6,7 @@ use serde_json::Value;
 use super::velero::began;
 use crate::domain::{Claim, Custom, Labels, Meta, Requirement, Selector, Text, Time};
 
-const EXCLUDE_LABEL: &str = "velero.io/exclude-from-backup";
+pub(super) const EXCLUDE_LABEL: &str = "velero.io/exclude-from-backup";
 /// The names that discovery resolves to each resource.
 const PVCS: [&str; 3] = ["persistentvolumeclaims", "persistentvolumeclaim", "pvc"];
 const PODS: [&str; 3] = ["pods", "pod", "po"];
@@ -120,7 +120,7 @@ fn patterns(backup: &Custom, path: &str) -> Vec<Pattern> {
 }
 
 /// Whether the old and the new style of resource filters both let a namespaced resource through.
-fn includes_resource(backup: &Custom, names: &[&str]) -> bool {
+pub(super) fn includes_resource(backup: &Custom, names: &[&str]) -> bool {
     let is_named = |globs: &[Pattern]| {
         globs
             .iter()

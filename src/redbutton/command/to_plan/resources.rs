@@ -4,12 +4,15 @@ use std::collections::BTreeSet;
 
 use crate::{
     domain::{
-        ApiKind, Freshness, Kind, Meta, ObjectRef, Owner, Selector, Text, WorkloadKind, distinct,
-        group_of,
+        ApiKind, Freshness, Kind, Labels, Meta, ObjectRef, Owner, Selector, Text, WorkloadKind,
+        distinct, group_of,
     },
     insight::volumes::backup::{VM_SNAPSHOT, VM_SNAPSHOT_CONTENT},
     inventory::Inventory,
-    redbutton::planner::impact::ownership::{CRD, EVERY_NAME},
+    redbutton::planner::impact::{
+        ownership::{CRD, EVERY_NAME},
+        secrets::known_secrets,
+    },
 };
 
 /// The usual kinds in the category `all`. Discovery adds others, but a dump has none.
@@ -95,11 +98,16 @@ impl Scope<'_> {
         let is_installed = Kind::parse(kind)
             .is_none_or(|kind| *inventory.freshness(kind) != Freshness::NotInstalled);
         if known.is_empty() && is_installed && !inventory.is_listed(kind) {
-            return vec![if self.all_namespaces {
+            let mut objects = Vec::new();
+            if kind == Kind::Secret.as_str() {
+                objects = self.selected_secrets(&wildcard.key.namespace, inventory);
+            }
+            objects.push(if self.all_namespaces {
                 ObjectRef::new(kind, "", EVERY_NAME)
             } else {
                 wildcard
-            }];
+            });
+            return objects;
         }
         let is_selected = |meta: &Meta| {
             meta.deleting.is_none()
@@ -115,6 +123,20 @@ impl Scope<'_> {
                     .object(object)
                     .is_some_and(|found| is_selected(found.meta()))
             })
+            .collect()
+    }
+
+    /// The selected Secrets that are known although Secrets are not listed.
+    fn selected_secrets(&self, namespace: &str, inventory: &Inventory) -> Vec<ObjectRef> {
+        let is_selected = |labels: Option<&Labels>| match self.selector {
+            Some(selector) => labels.is_some_and(|labels| selector.matches(labels)),
+            None => true,
+        };
+        known_secrets(inventory)
+            .iter()
+            .filter(|(secret, _)| self.all_namespaces || secret.namespace == namespace)
+            .filter(|(_, labels)| is_selected(labels.as_ref()))
+            .map(|(secret, _)| Kind::Secret.at(secret))
             .collect()
     }
 }

@@ -8,7 +8,8 @@ use serde_json::{Value, json};
 
 use super::trigger::{self, Trigger, Write, condition, message};
 use crate::{
-    domain::{Conditions, Custom, ObjectRef, Time},
+    domain::{Conditions, Custom, Object, ObjectRef, Time},
+    insight::graph::secrets::Writer,
     inventory::Inventory,
     redbutton::{
         ImpactLevel, ImpactLine, Tier,
@@ -63,14 +64,20 @@ fn revision(certificate: &Value) -> i64 {
 }
 
 fn impact(inventory: &Inventory, certificate: &Custom) -> Vec<ImpactLine> {
-    let kind = certificate.text("spec.issuerRef.kind").unwrap_or("Issuer");
-    let name = certificate.text("spec.issuerRef.name").unwrap_or_default();
-    let secret = certificate.text("spec.secretName").unwrap_or_default();
+    let writer = Writer::of(certificate);
+    let secret = writer.as_ref().and_then(Writer::secret);
+    let secret = secret.map_or("its Secret".into(), |secret| {
+        format!("Secret {}", secret.key.name)
+    });
+    let source = writer.and_then(|writer| writer.sources().pop());
+    let title = source
+        .as_ref()
+        .map_or("an external issuer".into(), |source| {
+            format!("{} {}", source.object.kind, source.object.key.name)
+        });
     let mut lines = Vec::new();
     let mut add = |level, text: &str| lines.push(ImpactLine::new(level, text));
-    let text = format!(
-        "{kind} {name} issues a certificate, which then replaces the one in Secret {secret}"
-    );
+    let text = format!("{title} issues a certificate, which then replaces the one in {secret}");
     add(ImpactLevel::Plain, &text);
     let rotation = certificate.text("spec.privateKey.rotationPolicy");
     let key = match rotation {
@@ -84,20 +91,16 @@ fn impact(inventory: &Inventory, certificate: &Custom) -> Vec<ImpactLine> {
             "it is a CA: clients must trust its new key, and what it signed is not issued again";
         add(ImpactLevel::Caution, text);
     }
-    let namespace = match kind {
-        "ClusterIssuer" => "",
-        _ => certificate.meta.namespace().as_str(),
-    };
-    let issuers = inventory.custom(kind);
-    let Some(issuer) = issuers.and_then(|all| all.find(namespace, name)) else {
+    let issuer = source.and_then(|source| inventory.object(&source.object));
+    let Some(Object::Custom(issuer)) = issuer else {
         let text = format!(
-            "whether {kind} {name} is ready or has a rate limit: it is not among the objects that were read"
+            "whether {title} is ready or has a rate limit: it is not among the objects that were read"
         );
         add(ImpactLevel::Unknown, &text);
         return lines;
     };
     if issuer.conditions.as_slice().fails("Ready") {
-        let text = format!("{kind} {name} is not ready, so the renewal will wait");
+        let text = format!("{title} is not ready, so the renewal will wait");
         add(ImpactLevel::Caution, &text);
     }
     if issuer.at("spec.acme").is_some() {

@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 use super::trigger::{self, Trigger, Write, condition, message};
 use crate::{
     domain::{Custom, ObjectRef},
+    insight::graph::secrets::Writer,
     redbutton::{
         ImpactLevel, ImpactLine, Tier,
         exec::wait::Progress,
@@ -16,6 +17,7 @@ use crate::{
             spec::{Drift, Spec},
             step::{Inputs, Step, Ways},
         },
+        planner::impact::secrets::has_generator,
     },
     text::shell_word,
 };
@@ -59,24 +61,16 @@ fn step(inputs: &Inputs<'_>, object: &ObjectRef) -> Result<Step, String> {
     trigger::step(inputs, &found, refresh, (FORCE_SYNC, command), impact)
 }
 
-fn has_generator(object: &Custom) -> bool {
-    let mut sources = object
-        .list("spec.dataFrom")
-        .iter()
-        .chain(object.list("spec.data"));
-    sources.any(|source| source["sourceRef"]["generatorRef"].is_object())
-}
-
 fn impact(object: &Custom, generates: bool) -> Vec<ImpactLine> {
-    let name = object.text("spec.target.name").filter(|it| !it.is_empty());
-    let secret = format!("Secret {}", name.unwrap_or(object.meta.name()));
+    let Some(secret) = Writer::of(object).and_then(|writer| writer.secret()) else {
+        let text = "its values are read again, and no Secret is written: creationPolicy is None, or its target is another kind";
+        return vec![ImpactLine::new(ImpactLevel::Plain, text)];
+    };
+    let secret = format!("Secret {}", secret.key.name);
     let target = &object.body["spec"]["target"];
     let mut lines = Vec::new();
     let mut add = |level, text: &str| lines.push(ImpactLine::new(level, text));
-    if target["creationPolicy"] == "None" {
-        let text = "its values are read again, and no Secret is written: creationPolicy is None";
-        add(ImpactLevel::Plain, text);
-    } else if target["immutable"] == true {
+    if target["immutable"] == true {
         let text = format!("its values are read again, but {secret} is immutable");
         add(ImpactLevel::Caution, &text);
     } else {

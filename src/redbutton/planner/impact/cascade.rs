@@ -9,7 +9,7 @@ use super::{
     kept, last_copy, operators,
     ownership::{CRD, Cause, Deletion, root_of},
     pvc::{self, of_data},
-    references, stopping, vm,
+    references, secrets, stopping, vm,
 };
 use crate::{
     domain::{
@@ -19,7 +19,7 @@ use crate::{
     inventory::Inventory,
     redbutton::{
         DataAtRisk, ImpactLevel, ImpactLine, OperationPlan, Tier,
-        model::{prediction::Prediction, stakes::Loss},
+        model::{plan::Certainty, prediction::Prediction, stakes::Loss},
         operation::{Operation, StorageOperation},
     },
 };
@@ -32,8 +32,10 @@ pub(in crate::redbutton) fn of_object(
     orphans: bool,
 ) {
     let root = root_of(cx.inventory, object);
+    let is_on_a_path = secrets::is_on_a_path(cx, object);
     // the fate of a VMI's guest says whether it returns
     if let Some(owner) = object.meta().controller()
+        && !is_on_a_path
         && !matches!(object, Object::Vmi(_))
         && !cx.deletes_controllers_of(object.meta())
     {
@@ -42,7 +44,9 @@ pub(in crate::redbutton) fn of_object(
         plan.impact
             .push(line.with_plural("have an owner that may recreate them"));
     }
-    references::of(plan, cx, object);
+    if !is_on_a_path {
+        references::of(plan, cx, object);
+    }
     match object {
         _ if &*root.kind == Kind::Namespace.as_str() => of_namespace(plan, cx, &root.key.name),
         _ if &*root.kind == CRD => {
@@ -151,6 +155,10 @@ pub(super) fn of_deleted(plan: &mut OperationPlan, cx: &ImpactContext<'_>, objec
         of_remote_app(plan, app);
     }
     last_copy::of(plan, cx);
+    // A key cannot be kept as a volume can, so any change of unknown effect would need the override.
+    if plan.certainty == Certainty::Known {
+        secrets::of_deletion(plan, cx, &[]);
+    }
 }
 
 /// Adds the data of a deleted PV, or the dependents of a deleted object that could not be checked.

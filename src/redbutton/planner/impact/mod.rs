@@ -23,6 +23,7 @@ pub(in crate::redbutton) mod pvc;
 pub(in crate::redbutton) mod reach;
 mod references;
 pub(in crate::redbutton) mod release;
+pub(in crate::redbutton) mod secrets;
 pub(in crate::redbutton) mod stopping;
 pub(in crate::redbutton) mod vm;
 pub(in crate::redbutton) mod workload;

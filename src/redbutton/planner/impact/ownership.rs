@@ -10,7 +10,7 @@ use std::{
 
 use crate::{
     domain::{
-        ApiKind, App, Claim, Key, Kind, Meta, Object, ObjectRef, Owner, Text, WorkloadKind,
+        ApiKind, App, Claim, Custom, Key, Kind, Meta, Object, ObjectRef, Owner, Text, WorkloadKind,
         fate::{Desired, Fate, ObjectOptions, Step, SyncPolicy, cascades, fate},
         group_of,
     },
@@ -119,6 +119,23 @@ impl<'a> Deletion<'a> {
     /// Whether an object is deleted.
     pub(super) fn includes(&self, object: &ObjectRef) -> bool {
         self.cause(object).is_some()
+    }
+
+    /// Like [`Self::includes`], but not through an owner that was not read or a name that stands for any.
+    pub(super) fn certainly_includes(&self, object: &ObjectRef) -> bool {
+        self.cause(object)
+            .is_some_and(|cause| cause.unread_owner.is_none() && cause.root.key.name != EVERY_NAME)
+    }
+
+    /// Whether the CRD of an object is deleted.
+    pub(super) fn includes_crd_of(&self, object: &Custom) -> bool {
+        self.by_crd(&object.kind, group_of(&object.api_version))
+            .is_some_and(|cause| cause.root.key.name != EVERY_NAME)
+    }
+
+    /// The objects that are deleted explicitly.
+    pub(super) fn roots(&self) -> impl Iterator<Item = &ObjectRef> {
+        self.roots.iter()
     }
 
     /// Whether it can reach a snapshot or a Backup. Pods own neither.

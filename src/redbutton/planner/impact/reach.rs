@@ -12,6 +12,7 @@ use super::{
     kept, operators,
     ownership::Deletion,
     release::{Release, ReleaseChange},
+    secrets,
     stopping::{self, Template},
     write_scope,
 };
@@ -216,6 +217,7 @@ fn of_extent(
                     operators::of_named(plan, cx, object);
                 }
                 cascade::of_deleted(plan, cx, objects);
+                secrets::of_objects(plan, cx, objects);
             });
         }
         Extent::Destroyed(destruction) => operators::add(plan, cx, destruction),
@@ -336,6 +338,7 @@ fn of_release(
         // its PVs, its snapshots, and its Applications in other clusters
         let reason = "the objects of the release are deleted";
         argocd::of_possible(plan, reason, |plan| cascade::of_deleted(plan, cx, &objects));
+        secrets::of_objects(plan, cx, &objects);
     }
 }
 

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use super::{context::ImpactContext, format::names};
+use super::{context::ImpactContext, format::names, ownership::EVERY_NAME};
 use crate::{
     domain::{CompactSort, Custom, Freshness, Kind, Object, ObjectRef, counted},
     insight::graph::{Need, Relation, need, spec_of},
@@ -15,6 +15,10 @@ const SERVICE_ACCOUNT: &str = "ServiceAccount";
 pub(super) fn of(plan: &mut OperationPlan, cx: &ImpactContext<'_>, object: &Object) {
     let used = &object.reference();
     match (object.kind(), object) {
+        ("ConfigMap" | "Secret" | SERVICE_ACCOUNT, _) if used.key.name == EVERY_NAME => {
+            let text = format!("not checked: which other {}s it deletes, and what uses them", used.kind);
+            plan.add_impact(ImpactLevel::Unknown, text);
+        }
         ("ConfigMap" | "Secret" | SERVICE_ACCOUNT, _) => {
             let users = users(cx, used);
             of_pods(plan, cx, used, &users);

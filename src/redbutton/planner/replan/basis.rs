@@ -7,7 +7,10 @@ use std::collections::BTreeSet;
 
 use crate::{
     domain::{Freshness, Kind, ObjectRef, Text},
-    insight::volumes::backup::{VM_SNAPSHOT, VM_SNAPSHOT_CONTENT},
+    insight::{
+        graph::secrets::{Operator, SOURCE_KINDS},
+        volumes::backup::{VM_SNAPSHOT, VM_SNAPSHOT_CONTENT},
+    },
     inventory::{Basis, Inventory},
     redbutton::{
         OperationPlan, Tier, Work,
@@ -49,10 +52,19 @@ const MAX_NAMESPACES: usize = 3;
 fn whole_cluster(inventory: &Inventory) -> Basis {
     let kinds = PODS_AND_VOLUMES.iter().chain(&VMS).chain(&[Kind::App]);
     let kinds = kinds.map(|kind| kind.as_str()).chain(BACKUPS);
+    let kinds = kinds.chain(secret_kinds(inventory));
     Basis {
+        has_sealing_keys: true,
         lists: kinds.flat_map(|kind| lists(inventory, kind, "")).collect(),
         ..Basis::default()
     }
+}
+
+/// The kinds of writers, stores and issuers that the cluster has objects of.
+fn secret_kinds(inventory: &Inventory) -> impl Iterator<Item = &'static str> {
+    let writers = Operator::ALL.map(|operator| operator.writer_kind().as_str());
+    let kinds = writers.into_iter().chain(SOURCE_KINDS);
+    kinds.filter(|kind| inventory.custom(kind).is_some_and(|all| !all.is_empty()))
 }
 
 impl Work {
@@ -131,10 +143,12 @@ impl OperationPlan {
         }
         if deletes_more || self.deletes_data() {
             let shared = BACKUPS.into_iter().chain([Kind::App.as_str()]);
+            let shared = shared.chain(secret_kinds(inventory));
             basis
                 .lists
                 .extend(shared.flat_map(|kind| lists(inventory, kind, "")));
         }
+        basis.has_sealing_keys = deletes_more || self.may_stop_pods();
         let listed = |kind: &Text| basis.lists.iter().any(|(listed, _)| listed == kind);
         let targets = self.targets.iter().filter(|it| it.is_identified());
         let single = targets

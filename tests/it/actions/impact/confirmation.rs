@@ -25,7 +25,7 @@ use crate::common::{
 };
 
 /// A console on these objects, with the glass broken.
-fn console(objects: &Objects, approved: &str) -> App {
+pub(super) fn console(objects: &Objects, approved: &str) -> App {
     let read = dump::read(objects.write().path()).unwrap();
     let mut glass = Glass::default();
     glass

@@ -15,6 +15,7 @@ mod openshift;
 mod operators;
 mod pushes;
 mod reach;
+mod secrets;
 mod stopping;
 mod vms;
 mod write_scope;

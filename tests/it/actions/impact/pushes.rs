@@ -233,3 +233,38 @@ fn a_push_that_does_not_build_is_asked_about_and_deletes_nothing() {
     assert_eq!(explained["verdict"], "ask");
     assert_says(&explained, "does not build: invalid YAML", "at risk");
 }
+
+#[test]
+fn a_push_that_prunes_the_namespace_of_the_sealing_keys_needs_the_override() {
+    let repository = Repository::new();
+    repository.write(
+        "apps/db/namespace.yaml",
+        "apiVersion: v1\nkind: Namespace\nmetadata: {name: vault}\n",
+    );
+    repository.commit();
+    repository.git(&["push", "-q"]);
+    let with_controller_in = |namespace: &str| {
+        let containers = json!([{"name": "sealed-secrets-controller"}]);
+        let controller = json!({"spec": {"template": {"spec": {"containers": containers}}}});
+        let key = format!("{namespace}/unsealer");
+        let resource = json!({"kind": "Namespace", "name": "vault", "status": "Synced"});
+        repository
+            .followed_as(&repository.url())
+            .patch("Application", json!({"status": {"resources": [resource]}}))
+            .add("v1", "Namespace", "/vault", json!({}))
+            .add("apps/v1", "Deployment", &key, controller)
+            .add(
+                "bitnami.com/v1alpha1",
+                "SealedSecret",
+                "db/login",
+                json!({}),
+            )
+    };
+    repository.remove("apps/db/namespace.yaml");
+    for (namespace, is_guarded) in [("vault", true), ("kube-system", false)] {
+        let explained = repository.explain(&with_controller_in(namespace), "");
+        assert_eq!(explained["override_required"], is_guarded, "{explained}");
+        let impact = explained["impact"].to_string();
+        assert_eq!(impact.contains("1 SealedSecret: db/login"), is_guarded);
+    }
+}
