@@ -35,3 +35,13 @@ pub(crate) fn printed(value: &Value) -> String {
 pub(crate) fn name(object: &Value) -> &str {
     text(&object["metadata"]["name"])
 }
+
+/// Returns the first URL in a value, at any depth.
+pub(crate) fn first_url(value: &Value) -> Option<&str> {
+    match value {
+        Value::String(text) => text.contains("://").then_some(text),
+        Value::Array(items) => items.iter().find_map(first_url),
+        Value::Object(fields) => fields.values().find_map(first_url),
+        _ => None,
+    }
+}

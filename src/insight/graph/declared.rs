@@ -132,6 +132,7 @@ impl Graph<'_> {
             let needed = self.credentials(&source);
             let secrets = needed.iter().filter_map(Credential::secret);
             found.extend(secrets.map(|secret| Kind::Secret.at(&secret)));
+            found.extend(self.provider_of(&source).map(|service| service.reference()));
         }
         found
     }

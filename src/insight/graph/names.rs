@@ -55,7 +55,7 @@ impl Graph<'_> {
         services.map(|service| service.reference()).collect()
     }
 
-    fn service_of(&self, namespace: &str, host: &str) -> Option<Arc<Service>> {
+    pub(super) fn service_of(&self, namespace: &str, host: &str) -> Option<Arc<Service>> {
         if let Ok(address) = host.parse::<Ipv4Addr>() {
             let is_local = address.is_loopback() || address.is_unspecified();
             return (!is_local).then(|| self.service_at(host)).flatten();

@@ -3,10 +3,8 @@
 
 use std::sync::Arc;
 
-use serde_json::Value;
-
 use crate::{
-    domain::{Custom, Service},
+    domain::{Custom, Service, json::first_url},
     insight::diagnosis::{
         causes, confidence,
         engine::{
@@ -17,6 +15,7 @@ use crate::{
         lookup::{hostnames, log_tail},
         rules::{self, network::service},
     },
+    insight::graph::secrets::Source,
 };
 
 /// Examines the pods behind the server that an object names, and adds their errors as evidence to
@@ -57,19 +56,11 @@ pub(crate) fn examine(cx: &mut Context<'_>, object: &Custom) {
 
 /// Returns the first URL in the spec of an object.
 pub(crate) fn address(object: &Custom) -> Option<&str> {
-    address_in(object.at("spec")?)
+    first_url(object.at("spec")?)
 }
 
+/// Returns the Service at that address, or behind the Ingress or the Route that has it.
 pub(crate) fn service_of(cx: &Context<'_>, object: &Custom) -> Option<Arc<Service>> {
-    hostnames::service_in(cx, object.meta.namespace(), address(object)?)
-}
-
-/// Returns the first URL in a JSON value, at any depth.
-fn address_in(value: &Value) -> Option<&str> {
-    match value {
-        Value::String(text) => text.contains("://").then_some(text),
-        Value::Array(items) => items.iter().find_map(address_in),
-        Value::Object(fields) => fields.values().find_map(address_in),
-        _ => None,
-    }
+    let provider = Source::of(object).and_then(|source| cx.graph().provider_of(&source));
+    provider.or_else(|| hostnames::service_in(cx, object.meta.namespace(), address(object)?))
 }

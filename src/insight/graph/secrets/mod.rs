@@ -1,7 +1,7 @@
 //! The path of a Secret: key, store or issuer → writer → Secret → users.
 //!
 //! A *writer* is a SealedSecret, an ExternalSecret or a Certificate. Its *source* is a store or an
-//! issuer, which may need Secrets of its own, so one path can lead into another. The diagnosis walks
+//! issuer, which has a provider and may need Secrets of its own, so one path can lead into another. The diagnosis walks
 //! the path backwards, and the gate and the check of a push walk it forwards. No value of a Secret
 //! is read.
 
@@ -15,7 +15,7 @@ mod writer;
 use std::sync::Arc;
 
 use super::{Graph, Relation};
-use crate::domain::{Custom, Key, Kind, ObjectRef, distinct};
+use crate::domain::{Custom, Key, Kind, ObjectRef, Service, Workload, distinct};
 
 pub(crate) use annotated::AnnotatedRequest;
 pub(crate) use flags::switch;
@@ -64,6 +64,28 @@ impl<'a> Graph<'a> {
         let controllers = Operator::CertManager.controllers(self.inventory);
         let namespace = operator::cluster_resource_namespace(&controllers);
         source.credentials(namespace.as_deref())
+    }
+
+    /// Returns the Service that a store or an issuer calls. The controller makes the call, so a short
+    /// name is looked up in the controller's namespace.
+    pub(crate) fn provider_of(&self, source: &Source<'_>) -> Option<Arc<Service>> {
+        let (_scheme, rest) = source.address()?.split_once("://")?;
+        let host = rest.split([':', '/']).next()?;
+        let controllers = source.operator().controllers(self.inventory);
+        let namespace = match controllers.first() {
+            Some(controller) => controller.meta.namespace(),
+            None => &source.object.key.namespace,
+        };
+        self.service_of(namespace, host)
+    }
+
+    /// Returns the workloads behind the provider of a store or an issuer.
+    pub(crate) fn provider_workloads(&self, source: &Source<'_>) -> Vec<Arc<Workload>> {
+        let Some(service) = self.provider_of(source) else {
+            return Vec::new();
+        };
+        let index = self.namespace(service.meta.namespace());
+        index.workloads(&service.selector).cloned().collect()
     }
 
     /// Returns the stores and issuers that need a Secret.

@@ -1,11 +1,11 @@
-//! A secret store or a certificate issuer, as a manifest or a live object.
+//! A secret store or a certificate issuer.
 
 use serde_json::Value;
 
+use super::Operator;
 use crate::domain::{
     Custom, Key, ObjectRef,
-    declared::manifest::object_of,
-    json::{items, text},
+    json::{first_url, items, text},
 };
 
 pub(crate) const SOURCE_KINDS: [&str; 4] = [
@@ -51,22 +51,30 @@ pub(crate) struct Source<'a> {
 
 impl<'a> Source<'a> {
     pub(crate) fn of(object: &'a Custom) -> Option<Self> {
-        Self::new(object.reference(), &object.body["spec"])
-    }
-
-    pub(crate) fn declared(manifest: &'a Value) -> Option<Self> {
-        Self::new(object_of(manifest), &manifest["spec"])
-    }
-
-    fn new(mut object: ObjectRef, spec: &'a Value) -> Option<Self> {
         if !SOURCE_KINDS.contains(&&*object.kind) {
             return None;
         }
+        let mut reference = object.reference();
         // Kustomize gives a namespace to every kind that it does not know.
         if object.kind.starts_with("Cluster") {
-            object.key.namespace = "".into();
+            reference.key.namespace = "".into();
         }
-        Some(Self { object, spec })
+        Some(Self {
+            object: reference,
+            spec: &object.body["spec"],
+        })
+    }
+
+    pub(crate) fn operator(&self) -> Operator {
+        match self.object.kind.ends_with("Store") {
+            true => Operator::ExternalSecrets,
+            false => Operator::CertManager,
+        }
+    }
+
+    /// Returns the URL of its provider.
+    pub(crate) fn address(&self) -> Option<&'a str> {
+        first_url(self.spec)
     }
 
     /// Returns the Secrets that it needs. cert-manager looks for those of a ClusterIssuer in its

@@ -82,7 +82,7 @@ impl<'a> Writer<'a> {
             },
             Operator::CertManager => self.spec["secretName"].as_str()?,
         };
-        Some(Kind::Secret.at(&Key::new(&*own.namespace, name)))
+        Some(Kind::Secret.at(&Key::new(&own.namespace, name)))
     }
 
     /// Returns the field that names its Secret.

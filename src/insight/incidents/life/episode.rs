@@ -23,7 +23,7 @@ use crate::{
 };
 
 const MAX_TEXT: usize = 300;
-const DATA_AT_RISK: [&str; 10] = [
+const DATA_AT_RISK: [&str; 11] = [
     causes::DB_DATA_CORRUPT,
     causes::FILESYSTEM_CORRUPT,
     causes::LVM_THIN_POOL_FULL,
@@ -34,6 +34,7 @@ const DATA_AT_RISK: [&str; 10] = [
     causes::PVE_ZFS_POOL_UNHEALTHY,
     causes::PV_LOST,
     causes::REBIND_UNFINISHED,
+    causes::SEALING_KEY_GONE,
 ];
 
 /// Whether waiting can lose data, so that the incident cannot be snoozed.

@@ -423,3 +423,39 @@ fn the_way_back_is_not_a_manifest_that_does_not_exist() {
         assert!(shown.contains(undo), "{shown}");
     }
 }
+
+#[test]
+fn the_provider_of_a_store_is_on_the_path() {
+    let with_provider = |ready: i32| {
+        let labels = json!({"app": "cli"});
+        let store = json!({"spec": {"provider": {"webhook": {"url": "http://cli:8087/item/{{ .remoteRef.key }}"}}}});
+        let mut provider = deployment(json!({"name": "cli"}));
+        provider["spec"]["template"]["metadata"] = json!({"labels": labels});
+        provider["status"]["readyReplicas"] = ready.into();
+        cluster()
+            .patch("ClusterSecretStore", store)
+            .add(
+                "v1",
+                "Service",
+                "stores/cli",
+                json!({"spec": {"selector": labels}}),
+            )
+            .add("apps/v1", "Deployment", "stores/cli", provider)
+    };
+    let stale = ["no longer refreshes it: the provider of ClusterSecretStore safe is deleted"];
+    assert!(!overrides(
+        &with_provider(1),
+        "kubectl delete deploy cli -n stores",
+        &stale
+    ));
+    assert!(!overrides(
+        &with_provider(1),
+        DELETE_MAIL,
+        &["comes back within seconds"]
+    ));
+    assert!(overrides(
+        &with_provider(0),
+        DELETE_MAIL,
+        &["has no ready pod", OUTAGE]
+    ));
+}

@@ -34,7 +34,7 @@ fn reference_to(ingress: &Ingress, secret: &Key) -> Evidence {
 pub(crate) fn examine(cx: &mut Context<'_>, ingress: &Arc<Ingress>) -> bool {
     let mut is_broken = false;
     for (hosts, name) in ingress.tls.iter().filter(|(_, name)| !name.is_empty()) {
-        let secret = Key::new(&**ingress.meta.namespace(), &**name);
+        let secret = Key::new(ingress.meta.namespace(), name);
         let writers = cx.graph().writers_of(&secret);
         is_broken |= match writers.is_empty() {
             true => without_writer(cx, ingress, hosts, &secret),
@@ -46,7 +46,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, ingress: &Arc<Ingress>) -> bool {
 
 /// Follows a TLS Secret without which an Ingress is not served.
 pub(crate) fn follow_missing(cx: &mut Context<'_>, ingress: &Ingress, name: &str) {
-    let secret = Key::new(&**ingress.meta.namespace(), name);
+    let secret = Key::new(ingress.meta.namespace(), name);
     let writers = cx.graph().writers_of(&secret);
     if !users::follow_broken(cx, &writers, &reference_to(ingress, &secret)) {
         users::other_operators(cx, &secret);

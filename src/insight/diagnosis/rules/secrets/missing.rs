@@ -101,13 +101,7 @@ fn despite_writer(cx: &mut Context<'_>, demand: &Demand<'_>, object: &Custom) ->
     let facts = [("secret", &*demand.secret.name), ("writer", &*name)];
     let before = cx.findings.mark();
     if matches!(State::of(cx, object), State::Starting) {
-        cx.report(
-            causes::SECRET_AWAITED,
-            demand.waiting,
-            confidence::STRONG,
-            vec![error],
-            &facts,
-        );
+        report_awaited(cx, demand, object);
         return true;
     }
     let conditions = object.conditions.as_slice();
@@ -154,6 +148,33 @@ fn despite_writer(cx: &mut Context<'_>, demand: &Demand<'_>, object: &Custom) ->
         &facts,
     );
     true
+}
+
+/// Reports a Secret whose writer has only just begun. Its source may be a part of the same sync.
+fn report_awaited(cx: &mut Context<'_>, demand: &Demand<'_>, writer: &Custom) {
+    let reference = writer.reference();
+    let name = label(&reference);
+    let mut facts = vec![("secret", &*demand.secret.name), ("writer", &*name)];
+    let mut evidence = vec![demand.failure.signal.evidence()];
+    let attempt = Failure::newest(cx, writer);
+    match &attempt {
+        Some(attempt) => {
+            facts.push(("error", attempt.reason()));
+            evidence.push(attempt.signal.evidence());
+        }
+        None => evidence.push(field(
+            &reference,
+            "spec",
+            format!("writes Secret {}", demand.secret.name),
+        )),
+    }
+    cx.report(
+        causes::SECRET_AWAITED,
+        demand.waiting,
+        confidence::STRONG,
+        evidence,
+        &facts,
+    );
 }
 
 fn is_unused(cx: &Context<'_>, writer: &Writer<'_>) -> bool {

@@ -22,7 +22,7 @@ use crate::{
         },
         graph::{
             Need, need,
-            secrets::{Operator, Source, Writer},
+            secrets::{Source, Writer},
         },
     },
 };
@@ -143,9 +143,8 @@ fn is_cut_off(cx: &mut Context<'_>, source: &Custom, service: &Service, failure:
     if was_examined && cx.findings.iter().any(is_at_service) {
         return true;
     }
-    let operator = match source.kind.ends_with("Store") {
-        true => Operator::ExternalSecrets,
-        false => Operator::CertManager,
+    let Some(operator) = Source::of(source).map(|source| source.operator()) else {
+        return false;
     };
     let Some(client) = controller::pods(cx, operator).into_iter().next() else {
         return false;

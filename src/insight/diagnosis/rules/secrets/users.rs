@@ -98,7 +98,7 @@ pub(crate) fn of_pod(cx: &mut Context<'_>, pod: &Pod) {
     let names: BTreeSet<String> = cx.findings.iter().filter_map(missing_here).collect();
     for name in &names {
         let is_effect = |found: &Finding| missing_here(found).as_ref() == Some(name);
-        follow_missing(cx, pod, &Key::new(&**namespace, name.as_str()), is_effect);
+        follow_missing(cx, pod, &Key::new(namespace, name), is_effect);
     }
     for (writer, secret) in writers_of_spec(cx, namespace, &pod.spec) {
         let is_followed =

@@ -114,7 +114,8 @@ fn deleted_owner<'w, 'a>(
         .find(|status| removal.cascades_from(&status.writer.object) && is_owner(status))
 }
 
-/// Finds the stores and issuers that are deleted, or that lose a Secret which does not come back.
+/// Finds the stores and issuers that are deleted, or that lose their provider or a Secret which does not
+/// come back.
 fn broken_sources(
     removal: &Removal<'_>,
     writers: &BTreeMap<Key, Vec<WriterStatus<'_>>>,
@@ -129,6 +130,15 @@ fn broken_sources(
         let source = source.reference();
         let reason = format!("{} is deleted", lines::title(&source));
         broken.insert(source, reason);
+    }
+    for source in sources.iter().copied().filter_map(Source::of) {
+        if loses_provider(removal, &source) {
+            let reason = format!(
+                "the provider of {} is deleted",
+                lines::title(&source.object)
+            );
+            broken.entry(source.object).or_insert(reason);
+        }
     }
     let deleted = broken.clone();
     let is_lost = |secret: &Key| {
@@ -149,6 +159,18 @@ fn broken_sources(
         }
     }
     broken
+}
+
+fn loses_provider(removal: &Removal<'_>, source: &Source<'_>) -> bool {
+    let graph = removal.cx.graph;
+    let Some(service) = graph.provider_of(source) else {
+        return false;
+    };
+    let workloads = graph.provider_workloads(source);
+    let are_all_deleted = workloads
+        .iter()
+        .all(|workload| removal.cascades_from(&workload.reference()));
+    removal.includes(&service.reference()) || !workloads.is_empty() && are_all_deleted
 }
 
 fn of_deleted(

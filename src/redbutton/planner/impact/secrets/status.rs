@@ -9,8 +9,8 @@ use crate::{
         seconds_between,
     },
     insight::graph::{
-        Need, need,
-        secrets::{Operator, Writer, Writing, switch},
+        Graph, Need, need,
+        secrets::{Operator, Source, Writer, Writing, switch},
     },
     inventory::Inventory,
     redbutton::planner::impact::context::ImpactContext,
@@ -26,6 +26,14 @@ pub(in crate::redbutton) fn has_generator(external_secret: &Custom) -> bool {
     let lists = ["spec.data", "spec.dataFrom"].map(|path| external_secret.list(path));
     let mut entries = lists.into_iter().flatten();
     entries.any(|entry| entry["sourceRef"]["generatorRef"].is_object())
+}
+
+fn has_stopped_provider(inventory: &Inventory, source: &Custom) -> bool {
+    let workloads = match Source::of(source) {
+        Some(source) => Graph::new(inventory).provider_workloads(&source),
+        None => Vec::new(),
+    };
+    !workloads.is_empty() && workloads.iter().all(|workload| workload.ready == 0)
 }
 
 pub(super) struct WriterStatus<'a> {
@@ -101,6 +109,11 @@ impl<'a> WriterStatus<'a> {
                 Some(found) if found.conditions.as_slice().fails("Ready") => {
                     Some(format!("{} is not ready", title(source)))
                 }
+                // Both statuses are from before, until the next refresh.
+                Some(found) if has_stopped_provider(inventory, found) => Some(format!(
+                    "the provider of {} has no ready pod",
+                    title(source)
+                )),
                 None if inventory.exists(source).is_absent() => {
                     Some(format!("{} does not exist", title(source)))
                 }

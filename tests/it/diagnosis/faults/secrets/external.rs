@@ -9,7 +9,7 @@ const REFUSED: &str = "endpoint gave error 400 Bad Request";
 
 pub(super) fn with_store() -> Cluster {
     let store = json!({
-        "spec": {"provider": {"webhook": {"url": "http://api.shop.svc:80/items"}}},
+        "spec": {"provider": {"webhook": {"url": "http://api:80/items"}}},
         "status": {"conditions": [condition("Ready", "True", "Valid", "store validated", 3000)]},
     });
     with_controller("external-secrets").add(API, "ClusterSecretStore", "vault", store)
@@ -357,4 +357,14 @@ fn the_log_of_a_ready_provider_says_why_it_fails() {
     let ready =
         without_secret(failing(with_store(), "db", "endpoint gave error 500")).log("api", &log);
     assert_from_both_ends(&ready, "vault-sealed", "Deployment/api");
+}
+
+#[test]
+fn a_new_writer_gets_a_minute_but_its_error_is_shown() {
+    let new = json!({"metadata": {"creationTimestamp": ago(30)}});
+    let cluster =
+        failing(with_store(), "db", "Secret does not exist").patch("ExternalSecret", "db", new);
+    cluster.assert_no_incidents();
+    let cause = without_secret(cluster).assert_one_incident("waiting-for-retry", "Deployment/web");
+    assert_says(&cause, "its first attempts fail: Secret does not exist");
 }
