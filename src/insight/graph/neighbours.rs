@@ -67,7 +67,11 @@ impl Graph<'_> {
         }
         if reference.kind == Kind::Secret.as_str() {
             let writers = self.writers_of(&reference.key);
-            found.extend(writers.iter().map(|own| ("written by", own.reference())));
+            found.extend(
+                writers
+                    .iter()
+                    .map(|writer| ("written by", writer.reference())),
+            );
         }
         // Little names these, and the search would cost the most.
         if !matches!(

@@ -10,7 +10,7 @@ use crate::{
 pub(crate) const RECENT: i64 = 600;
 /// Minimum number of occurrences. A warning that occurs less often may come from a single failed
 /// attempt.
-const MIN_OCCURRENCES: i32 = 3;
+pub(super) const MIN_OCCURRENCES: i32 = 3;
 
 /// Reports a recurring warning, only as a note if the object's status is healthy. Returns whether
 /// it is a fault.

@@ -39,7 +39,8 @@ impl Credential {
     /// Whether it is this Secret, or one of that name in an unknown namespace.
     pub(crate) fn may_be(&self, secret: &Key) -> bool {
         let namespace = self.namespace.as_deref();
-        secret.name == *self.name && namespace.is_none_or(|own| secret.namespace == *own)
+        secret.name == *self.name
+            && namespace.is_none_or(|namespace| secret.namespace == *namespace)
     }
 }
 

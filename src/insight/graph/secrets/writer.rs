@@ -10,6 +10,9 @@ use crate::domain::{
     json::{items, text},
 };
 
+/// The start of the annotations of Reflector, Kubernetes Replicator and Config Syncer.
+const COPIERS: [&str; 3] = ["reflector.", "replicator.", "kubed."];
+
 /// How a writer treats its Secret.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Writing {
@@ -69,20 +72,46 @@ impl<'a> Writer<'a> {
 
     /// Returns the Secret that it writes. An ExternalSecret may write none.
     pub(crate) fn secret(&self) -> Option<ObjectRef> {
-        let own = &self.object.key;
         let target = &self.spec["target"];
-        let name = match self.operator {
+        if target["creationPolicy"] == "None" || target["manifest"].is_object() {
+            return None;
+        }
+        let key = Key::new(&self.object.key.namespace, self.target_name()?);
+        Some(Kind::Secret.at(&key))
+    }
+
+    fn target_name(&self) -> Option<&str> {
+        let own_name = &*self.object.key.name;
+        match self.operator {
             // The controller ignores the name in the template.
-            Operator::SealedSecrets => &*own.name,
-            Operator::ExternalSecrets if target["creationPolicy"] == "None" => return None,
-            Operator::ExternalSecrets if target["manifest"].is_object() => return None,
-            Operator::ExternalSecrets => match text(&target["name"]) {
-                "" => &*own.name,
-                name => name,
+            Operator::SealedSecrets => Some(own_name),
+            Operator::ExternalSecrets => match text(&self.spec["target"]["name"]) {
+                "" => Some(own_name),
+                name => Some(name),
             },
-            Operator::CertManager => self.spec["secretName"].as_str()?,
-        };
-        Some(Kind::Secret.at(&Key::new(&own.namespace, name)))
+            Operator::CertManager => self.spec["secretName"].as_str(),
+        }
+    }
+
+    /// Whether a reader of its manifest could expect a Secret of this name.
+    pub(crate) fn suggests_name(&self, name: &str) -> bool {
+        self.object.key.name == name
+            || self.target_name() == Some(name)
+            || self.spec["template"]["metadata"]["name"] == name
+    }
+
+    /// Whether it marks its Secret for a program that copies it into other namespaces.
+    pub(crate) fn is_copied(&self) -> bool {
+        let templates = [
+            &self.spec["secretTemplate"],
+            &self.spec["template"]["metadata"],
+            &self.spec["target"]["template"]["metadata"],
+        ];
+        let annotations = templates
+            .iter()
+            .filter_map(|template| template["annotations"].as_object());
+        let mut keys = annotations.flat_map(|annotations| annotations.keys());
+        keys.any(|key| COPIERS.iter().any(|prefix| key.starts_with(prefix)))
     }
 
     /// Returns the field that names its Secret.

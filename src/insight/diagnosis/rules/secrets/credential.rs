@@ -1,7 +1,7 @@
 //! The Secret with which a store or an issuer authenticates. It may be missing, lack its key, or hold a
 //! value that the provider rejects.
 
-use super::{Failure, label, missing, relocate, users};
+use super::{Failure, label, misplaced, missing, relocate, users};
 use crate::{
     domain::{Custom, Kind, ObjectRef},
     insight::{
@@ -85,11 +85,13 @@ pub(super) fn is_missing(
     };
     if !missing::explain(cx, &demand) {
         let user = label(&source.reference());
-        let facts = [
+        let near = misplaced::similar_name(cx, &secret);
+        let mut facts = vec![
             ("user", &*user),
             ("secret", &*secret.name),
             ("field", &*credential.field),
         ];
+        facts.extend(near.as_deref().map(|near| ("near", near)));
         let evidence = vec![failure.signal.evidence()];
         let cause = causes::SECRET_CREDENTIAL_MISSING;
         cx.report(
@@ -160,7 +162,7 @@ pub(super) fn take_over_rejections(
     if let Some(solver) = solver.map(ToString::to_string) {
         credentials.retain(|credential| solver.contains(&format!("\"{}\"", credential.name)));
     }
-    credentials.dedup_by(|one, other| one.name == other.name);
+    credentials.dedup_by(|credential, previous| credential.name == previous.name);
     let [credential] = &credentials[..] else {
         return;
     };

@@ -2,14 +2,14 @@
 
 use std::sync::Arc;
 
-use super::{Failure, controller, label, report_retry, users, writer::State};
+use super::{Failure, controller, label, misplaced, report_retry, users, writer::State};
 use crate::{
     domain::{Conditions, Custom, Key, Kind, ObjectRef},
     insight::{
         diagnosis::{
             causes, confidence,
             engine::{comparison::Comparison, context::Context, signal::field},
-            lookup::{conditions, similar, success},
+            lookup::{conditions, success},
         },
         graph::secrets::Writer,
     },
@@ -32,7 +32,7 @@ pub(super) struct Demand<'d> {
 pub(super) fn explain(cx: &mut Context<'_>, demand: &Demand<'_>) -> bool {
     let writers = cx.graph().writers_of(demand.secret);
     let Some(first) = writers.first() else {
-        return is_written_elsewhere(cx, demand);
+        return misplaced::explain(cx, demand);
     };
     if writers
         .iter()
@@ -175,101 +175,4 @@ fn report_awaited(cx: &mut Context<'_>, demand: &Demand<'_>, writer: &Custom) {
         evidence,
         &facts,
     );
-}
-
-fn is_unused(cx: &Context<'_>, writer: &Writer<'_>) -> bool {
-    writer
-        .secret()
-        .is_some_and(|secret| cx.graph().users_of(&secret.key).is_empty())
-}
-
-/// Reports a writer that was meant for the Secret, but writes it under another name, into another
-/// namespace or not at all.
-fn is_written_elsewhere(cx: &mut Context<'_>, demand: &Demand<'_>) -> bool {
-    let wanted = demand.secret;
-    let is_meant = |object: &&Arc<Custom>| {
-        let Some(writer) = Writer::of(object) else {
-            return false;
-        };
-        let Some(secret) = writer.secret() else {
-            return object.meta.key == *wanted
-                || object.meta.namespace() == &wanted.namespace
-                    && object.text("spec.target.name") == Some(&wanted.name);
-        };
-        let has_its_name = match secret.key.namespace == wanted.namespace {
-            true => {
-                *object.meta.name() == wanted.name
-                    || object.text("spec.template.metadata.name") == Some(&wanted.name)
-            }
-            false => secret.key.name == wanted.name,
-        };
-        has_its_name && is_unused(cx, &writer)
-    };
-    let mut meant: Vec<_> = cx
-        .graph()
-        .writers(None)
-        .into_iter()
-        .filter(is_meant)
-        .collect();
-    if meant
-        .iter()
-        .any(|object| *object.meta.namespace() == wanted.namespace)
-    {
-        meant.retain(|object| *object.meta.namespace() == wanted.namespace);
-    }
-    let [object] = meant[..] else {
-        return false;
-    };
-    let Some(writer) = Writer::of(object) else {
-        return false;
-    };
-    let (cause, path, actual) = match writer.secret() {
-        None => (
-            causes::EXTERNAL_SECRET_CREATES_NOTHING,
-            "spec.target",
-            "writes no Secret".to_owned(),
-        ),
-        Some(secret) if secret.key.namespace == wanted.namespace => (
-            causes::SECRET_WRITTEN_UNDER_OTHER_NAME,
-            writer.secret_field(),
-            secret.key.name.to_string(),
-        ),
-        Some(secret) => (
-            causes::SECRET_WRITTEN_IN_OTHER_NAMESPACE,
-            "metadata.namespace",
-            secret.key.namespace.to_string(),
-        ),
-    };
-    let user = label(&demand.user);
-    let facts = [
-        ("wanted", &*wanted.name),
-        ("wanted_in", &*wanted.namespace),
-        ("user", &*user),
-        ("field", path),
-        ("actual", &*actual),
-    ];
-    let evidence = vec![
-        demand.failure.signal.evidence(),
-        field(&writer.object, path, &actual),
-    ];
-    cx.report(
-        cause,
-        &writer.object,
-        confidence::CONFIRMED,
-        evidence,
-        &facts,
-    );
-    true
-}
-
-/// Returns the name of a Secret that is written beside a missing one, and is spelt almost the same.
-pub(super) fn similar_name(cx: &Context<'_>, missing: &Key) -> Option<String> {
-    let writers = cx.graph().writers(Some(&missing.namespace));
-    let secrets = writers
-        .iter()
-        .filter_map(|writer| Writer::of(writer)?.secret());
-    similar::nearest(
-        &missing.name,
-        secrets.map(|secret| secret.key.name.to_string()),
-    )
 }

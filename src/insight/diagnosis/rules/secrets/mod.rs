@@ -12,6 +12,7 @@ mod controller;
 mod credential;
 pub(crate) mod ingress;
 pub(crate) mod issuance;
+mod misplaced;
 mod missing;
 mod old_secret;
 mod provider;

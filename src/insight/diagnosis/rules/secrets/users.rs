@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeSet, sync::Arc};
 
-use super::{Failure, label, missing, writer::State};
+use super::{Failure, label, misplaced, missing, writer::State};
 use crate::{
     domain::{ContainerState, Custom, Key, Object, ObjectRef, Pod, PodSpec, join_truncated},
     insight::{
@@ -132,7 +132,7 @@ fn follow_missing(
             Remark::Superseded,
         );
     }
-    if let Some(near) = missing::similar_name(cx, secret) {
+    if let Some(near) = misplaced::similar_name(cx, secret) {
         cx.findings
             .remark(Mark::START, &is_effect, Remark::Fact("near", near));
     }

@@ -16,7 +16,7 @@ use crate::{
                 signal::field,
             },
             lookup::{conditions, controller_logs},
-            rules::custom_resource,
+            rules::{custom_resource, warnings::MIN_OCCURRENCES},
         },
         graph::secrets::{Operator, Writer, Writing},
         status::{self, Problem, Status},
@@ -42,6 +42,7 @@ impl State {
         let status = status::of(cx.inventory(), object, cx.case.now);
         let mut problems = match &status {
             Status::Failing(problems) => problems.clone(),
+            Status::Progressing => Vec::from_iter(repeated_failure(cx, object)),
             _ => Vec::new(),
         };
         if is_certificate {
@@ -60,6 +61,28 @@ impl State {
     pub(super) const fn is_broken(&self) -> bool {
         matches!(self, Self::Failing(_) | Self::Unattended(_))
     }
+}
+
+/// Returns the problem of a new writer that has already failed several times.
+fn repeated_failure(cx: &Context<'_>, object: &Custom) -> Option<Problem> {
+    let name = Operator::of_writer(&object.kind)?.condition();
+    let mut conditions = object.conditions.iter();
+    let outcome = conditions.find(|condition| condition.kind == name && condition.is_bad())?;
+    let events = cx.events(&object.kind, object);
+    if !events
+        .iter()
+        .any(|event| event.warning && event.count >= MIN_OCCURRENCES)
+    {
+        return None;
+    }
+    let signal = conditions::signal(&object.reference(), outcome);
+    Some(Problem {
+        name: name.into(),
+        path: format!("status.conditions[{name}]"),
+        text: signal.text,
+        since: outcome.since.time(),
+        is_condition: true,
+    })
 }
 
 /// Returns whether a writer is failing.

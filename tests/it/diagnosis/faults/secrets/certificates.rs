@@ -242,3 +242,17 @@ fn a_solver_that_cannot_answer_is_corrected_in_the_issuer() {
     let cause = assert_from_both_ends(&cluster, "ingress-class-missing", "ClusterIssuer/acme");
     assert_says(&cause, "http01 solver of ClusterIssuer acme");
 }
+
+#[test]
+fn a_token_under_another_key_names_the_keys_that_exist() {
+    let reason = r#"specified key "api-token" not found in secret shop/token"#;
+    let keys = json!({"spec": {"encryptedData": {"api-token": null, "token": "AAAA"}}});
+    let cluster = with_token(with_issuer(), "shop", 3000).patch("SealedSecret", "token", keys);
+    let cluster = without_secret(challenge(unissued(cluster, "site"), "site-1-7-9", reason));
+    let cause = assert_from_both_ends(
+        &cluster,
+        "secret-credential-key-missing",
+        "ClusterIssuer/acme",
+    );
+    assert_says(&cause, "it has token");
+}

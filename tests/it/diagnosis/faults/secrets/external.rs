@@ -360,11 +360,75 @@ fn the_log_of_a_ready_provider_says_why_it_fails() {
 }
 
 #[test]
-fn a_new_writer_gets_a_minute_but_its_error_is_shown() {
+fn a_new_writer_is_a_fault_once_it_has_failed_several_times() {
     let new = json!({"metadata": {"creationTimestamp": ago(30)}});
-    let cluster =
+    let repeated =
         failing(with_store(), "db", "Secret does not exist").patch("ExternalSecret", "db", new);
-    cluster.assert_no_incidents();
-    let cause = without_secret(cluster).assert_one_incident("waiting-for-retry", "Deployment/web");
+    assert_from_both_ends(
+        &without_secret(repeated.clone()),
+        "external-secret-sync-failed",
+        "ExternalSecret/db",
+    );
+
+    let once = repeated.patch("Event", "ExternalSecret.db.20", json!({"count": 1}));
+    once.assert_no_incidents();
+    let cause = without_secret(once).assert_one_incident("waiting-for-retry", "Deployment/web");
     assert_says(&cause, "its first attempts fail: Secret does not exist");
+}
+
+#[test]
+fn a_writer_that_is_ready_may_still_leave_no_secret() {
+    let with = |patch: Value| {
+        without_secret(synced(with_store(), "db", 1000)).patch("ExternalSecret", "db", patch)
+    };
+    let policy = |name: &str| with(json!({"spec": {"target": {"creationPolicy": name}}}));
+    assert_from_both_ends(
+        &policy("None"),
+        "secret-written-elsewhere",
+        "ExternalSecret/db",
+    );
+    let cause = assert_from_both_ends(
+        &policy("Orphan"),
+        "secret-not-rewritten",
+        "ExternalSecret/db",
+    );
+    assert_says(&cause, "creationPolicy of ExternalSecret db to Owner");
+    let deleted = condition(
+        "Ready",
+        "True",
+        "SecretDeleted",
+        "secret deleted due to DeletionPolicy=Delete",
+        900,
+    );
+    let emptied = with(json!({"status": {"conditions": [deleted]}}));
+    assert_from_both_ends(&emptied, "external-secret-empty", "ExternalSecret/db");
+}
+
+#[test]
+fn a_store_may_exclude_a_namespace_or_belong_to_another_controller() {
+    let error = r#"using cluster store "vault" is not allowed from namespace "shop": denied by spec.condition"#;
+    let conditions = json!({"spec": {"conditions": [{"namespaces": ["blog"]}]}});
+    let denied = without_secret(failing(with_store(), "db", error)).patch(
+        "ClusterSecretStore",
+        "vault",
+        conditions,
+    );
+    assert_from_both_ends(
+        &denied,
+        "secret-store-denies-namespace",
+        "ClusterSecretStore/vault",
+    );
+
+    let skipped = without_secret(synced(with_store(), "db", 0))
+        .patch("ExternalSecret", "db", json!({"status": null}))
+        .patch(
+            "ClusterSecretStore",
+            "vault",
+            json!({"spec": {"controller": "staging"}}),
+        );
+    assert_from_both_ends(
+        &skipped,
+        "secret-store-of-other-controller",
+        "ClusterSecretStore/vault",
+    );
 }

@@ -128,7 +128,9 @@ fn a_secret_is_awaited_only_if_it_was_written_after_the_error() {
     let repaired = not_starting(with_db(""), r#"secret "db" not found"#, 1010);
     let cause = repaired.assert_one_incident("waiting-for-retry", "Deployment/web");
     assert_says(&cause, "SealedSecret db is ready now");
-    without_secret(with_db("")).assert_one_incident("secret-not-rewritten", "SealedSecret/db");
+    let cause =
+        without_secret(with_db("")).assert_one_incident("secret-not-rewritten", "SealedSecret/db");
+    assert_says(&cause, "Restart the controller");
 }
 
 #[test]
@@ -155,6 +157,11 @@ fn an_unused_writer_of_the_wanted_name_is_the_cause() {
         &moved.assert_one_incident("secret-written-elsewhere", "SealedSecret/db"),
         "is in namespace default",
     );
+    let reflected =
+        json!({"annotations": {"reflector.v1.k8s.emberstack.com/reflection-allowed": "true"}});
+    moved
+        .patch("SealedSecret", "db", template(reflected))
+        .assert_one_incident("missing-secret", "Secret/db");
     sealed(cluster, "mail", "").assert_one_incident("missing-secret", "Secret/db");
 }
 
