@@ -1,7 +1,7 @@
 //! Tells an operator's records about its custom resources from those about itself. A record counts
 //! only for the resource that it names, so it is never an incident of the operator.
 
-use std::sync::{Arc, LazyLock};
+use std::sync::LazyLock;
 
 use regex::Regex;
 
@@ -94,11 +94,13 @@ pub(crate) fn is_left_to_resource(cx: &Context<'_>, pod: &Pod, entry: &Entry) ->
     }
     match Named::in_record(&record) {
         Some(named) => has_status_or_is_gone(cx, &named),
-        None => {
+        None if is_about_an_item(&record) => {
             let failing = cx.memo.failing_resources(&cx.case);
-            let is_repeated = |resource: &Arc<Custom>| repeats_status(&record, resource);
-            is_about_an_item(&record) && failing.iter().any(is_repeated)
+            failing
+                .iter()
+                .any(|resource| repeats_status(&record, resource))
         }
+        None => false,
     }
 }
 
