@@ -65,10 +65,11 @@ rules:
   - {apiGroups: [source.toolkit.fluxcd.io], resources: [gitrepositories, helmcharts, helmrepositories, ocirepositories], verbs: *read}
   - {apiGroups: [helm.toolkit.fluxcd.io], resources: [helmreleases], verbs: *read}
   - {apiGroups: [kustomize.toolkit.fluxcd.io], resources: [kustomizations], verbs: *read}
-  # Certificates, secret operators and autoscalers
+  # Certificates, secret operators, load balancers and autoscalers
   - {apiGroups: [cert-manager.io], resources: [certificates, issuers, certificaterequests, clusterissuers], verbs: *read}
   - {apiGroups: [acme.cert-manager.io], resources: [orders, challenges], verbs: *read}
-  - {apiGroups: [external-secrets.io], resources: [externalsecrets, pushsecrets, secretstores, clustersecretstores], verbs: *read}
+  - {apiGroups: [external-secrets.io], resources: [externalsecrets, clusterexternalsecrets, pushsecrets, secretstores, clustersecretstores], verbs: *read}
   - {apiGroups: [bitnami.com], resources: [sealedsecrets], verbs: *read}
+  - {apiGroups: [metallb.io], resources: [ipaddresspools, l2advertisements, bgpadvertisements], verbs: *read}
   - {apiGroups: [keda.sh], resources: [scaledobjects], verbs: *read}
   - {apiGroups: [autoscaling.k8s.io], resources: [verticalpodautoscalers], verbs: *read}
