@@ -83,13 +83,13 @@ fn is_callers_fault(cx: &mut Context<'_>, server: &Pod, error: &Repeated) -> boo
 }
 
 fn container(cx: &mut Context<'_>, pod: &Pod, log: &RunningLog<'_>) -> bool {
-    let all = log
-        .digest
-        .repeated
-        .iter()
-        .filter(|error| log_tail::is_own(pod, &error.entry))
-        .filter(|error| !operator_records::is_left_to_resource(cx, pod, &error.entry));
-    let (ongoing, stopped): (Vec<_>, Vec<_>) = all.partition(|error| log.is_ongoing(cx, error));
+    let all = log.digest.repeated.iter();
+    let all = all.filter(|error| log_tail::is_own(pod, &error.entry));
+    let (of_resources, of_program): (Vec<_>, Vec<_>) =
+        all.partition(|error| operator_records::is_left_to_resource(cx, pod, &error.entry));
+    let (ongoing, stopped): (Vec<_>, Vec<_>) = of_program
+        .into_iter()
+        .partition(|error| log.is_ongoing(cx, error));
     let (mut frequent, rare): (Vec<_>, Vec<_>) = ongoing
         .into_iter()
         .partition(|error| error.course.is_frequent);
@@ -103,6 +103,10 @@ fn container(cx: &mut Context<'_>, pod: &Pod, log: &RunningLog<'_>) -> bool {
         let title = format!("The log of {}", log.key.container);
         match log.digest.length {
             0 => cx.unknown(format!("{title} was not checked"), "it is empty"),
+            _ if of_resources.iter().any(|error| log.is_ongoing(cx, error)) => cx.unknown(
+                format!("{title} repeats errors that were not checked"),
+                "the status of each custom resource is checked instead",
+            ),
             lines => cx.pass(
                 format!("{title} shows no ongoing failure"),
                 format!("{} read", counted(lines, "line")),

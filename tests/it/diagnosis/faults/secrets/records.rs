@@ -117,3 +117,23 @@ fn a_namesake_in_another_namespace_is_not_the_cause() {
         "{found:#?}"
     );
 }
+
+#[test]
+fn a_log_whose_errors_are_left_to_resources_does_not_pass() {
+    let log = repeating(&reconciler_error(
+        "Queue",
+        "orders",
+        "cannot size the queue",
+    ));
+    let found = with_queue("False")
+        .log("api", &log)
+        .diagnose("Deployment", "api");
+    let mut checks = found.checks.iter();
+    let of_log = checks
+        .find(|check| check.title.starts_with("The log of"))
+        .unwrap();
+    assert_eq!(
+        of_log.title,
+        "The log of app repeats errors that were not checked"
+    );
+}
