@@ -73,9 +73,9 @@ impl<'a> Removal<'a> {
 pub(super) fn generators<'a>(syncs: &'a Syncs, within: &str, user: &ObjectRef) -> Vec<&'a Value> {
     syncs
         .applied()
-        .map(|it| it.after)
+        .map(|change| change.after)
         .chain(syncs.others.iter().map(|(_, other)| other))
-        .filter(|it| namespace(it) == within && may_generate(it, user))
+        .filter(|manifest| namespace(manifest) == within && may_generate(manifest, user))
         .collect()
 }
 

@@ -130,7 +130,7 @@ impl Store {
         for object in site
             .checkout
             .iter()
-            .filter(|one| Self::used_by(one).first() == Some(self))
+            .filter(|neighbour| Self::used_by(neighbour).first() == Some(self))
         {
             let names = Names::of(object, (namespace, name)).also(&object.name, secret);
             let own = references(object).into_iter();

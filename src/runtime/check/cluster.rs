@@ -84,12 +84,10 @@ impl Checker {
         for removed in syncs.removed().filter(|it| it.sync.is_here) {
             future::remove(&mut after, removed.before);
         }
-        for change in syncs
-            .changed()
-            .chain(syncs.removed())
-            .filter(|it| it.sync.is_here)
-        {
-            future::leave_secret(&mut after, change);
+        for change in syncs.changed().chain(syncs.removed()) {
+            if change.sync.is_here {
+                future::leave_secret(&mut after, change);
+            }
         }
         let (others, here) = (
             syncs.others.iter().map(|(_, object)| object),
