@@ -11,13 +11,13 @@ use crate::{
     },
     runtime::{
         context::{Ctx, Globals},
-        investigate::{self, Depth},
         snapshot::{self, Snapshot},
     },
     sources::{
         dump::{self, DumpError},
         kube::ConnectError,
     },
+    workflows::investigate::{self, Depth},
 };
 
 /// The reason why a [`Cluster`] could not be read.

@@ -47,6 +47,7 @@ pub mod config;
 mod console;
 #[cfg_attr(doc, doc(hidden))]
 pub mod domain;
+mod fix;
 mod gitops;
 #[cfg_attr(doc, doc(hidden))]
 pub mod insight;
@@ -58,6 +59,7 @@ pub mod journal;
 pub mod lab;
 mod mask;
 mod par_map;
+mod push_check;
 #[cfg_attr(doc, doc(hidden))]
 pub mod redbutton;
 mod runtime;
@@ -69,6 +71,7 @@ mod text;
 mod text_file;
 #[cfg_attr(doc, doc(hidden))]
 pub mod tui;
+mod workflows;
 mod yaml;
 
 pub use cluster::{Cluster, Error};

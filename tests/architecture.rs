@@ -18,28 +18,31 @@ use regex::Regex;
 /// Each layer and the layers that it may import, in addition to [`HELPERS`].
 #[rustfmt::skip]
 const LAYERS: &[(&str, &[&str])] = &[
-    ("domain",    &[]),
-    ("text",      &["domain"]),
-    ("yaml",      &["domain", "text"]),
-    ("mask",      &["domain", "text", "yaml"]),
-    ("text_file", &[]),
-    ("par_map",   &[]),
-    ("config",    &["domain", "text_file"]),
-    ("inventory", &["domain"]),
-    ("insight",   &["domain", "inventory", "par_map"]),
-    ("sources",   &["domain", "inventory", "par_map", "text_file"]),
-    ("journal",   &["domain", "inventory"]),
-    ("gitops",    &["domain", "par_map"]),
-    ("redbutton", &["domain", "inventory", "insight", "journal", "gitops", "sources"]),
-    ("tui",       &["domain", "inventory", "insight", "journal", "gitops", "redbutton", "text_file"]),
-    ("lab",       &[]),
-    ("runtime",   &["domain", "inventory", "insight", "journal", "gitops", "sources", "redbutton", "config", "lab", "text_file"]),
-    ("console",   &["domain", "inventory", "insight", "journal", "gitops", "sources", "redbutton", "config", "lab", "tui", "runtime"]),
-    ("cli",       &["domain", "inventory", "insight", "journal", "gitops", "sources", "redbutton", "config", "lab", "tui", "runtime", "console", "text_file"]),
-    ("cluster",   &["domain", "insight", "sources", "config", "runtime"]),
-    ("compat",    &["domain", "inventory", "insight", "journal", "gitops", "sources", "redbutton", "config", "lab", "tui", "runtime", "console", "cli", "text_file", "par_map"]),
-    ("lib",       &[]),
-    ("main",      &["cli"]),
+    ("domain",     &[]),
+    ("text",       &["domain"]),
+    ("yaml",       &["domain", "text"]),
+    ("mask",       &["domain", "text", "yaml"]),
+    ("text_file",  &[]),
+    ("par_map",    &[]),
+    ("config",     &["domain", "text_file"]),
+    ("inventory",  &["domain"]),
+    ("insight",    &["domain", "inventory", "par_map"]),
+    ("sources",    &["domain", "inventory", "par_map", "text_file"]),
+    ("journal",    &["domain", "inventory"]),
+    ("gitops",     &["domain", "par_map"]),
+    ("redbutton",  &["domain", "inventory", "insight", "journal", "gitops", "sources"]),
+    ("tui",        &["domain", "inventory", "insight", "journal", "gitops", "redbutton", "text_file"]),
+    ("lab",        &[]),
+    ("runtime",    &["domain", "inventory", "insight", "journal", "gitops", "sources", "redbutton", "config", "lab", "text_file"]),
+    ("push_check", &["domain", "inventory", "insight", "journal", "gitops", "sources", "redbutton", "config", "runtime"]),
+    ("fix",        &["domain", "inventory", "insight", "journal", "gitops", "sources", "redbutton", "config", "runtime", "push_check"]),
+    ("workflows",  &["domain", "inventory", "insight", "journal", "gitops", "sources", "redbutton", "config", "runtime", "push_check", "fix", "text_file"]),
+    ("console",    &["domain", "inventory", "insight", "journal", "gitops", "sources", "redbutton", "config", "lab", "tui", "runtime", "push_check", "fix", "workflows"]),
+    ("cli",        &["domain", "inventory", "insight", "journal", "gitops", "sources", "redbutton", "config", "lab", "tui", "runtime", "push_check", "fix", "workflows", "console", "text_file"]),
+    ("cluster",    &["domain", "insight", "sources", "config", "runtime", "workflows"]),
+    ("compat",     &["domain", "inventory", "insight", "journal", "gitops", "sources", "redbutton", "config", "lab", "tui", "runtime", "console", "cli", "text_file", "par_map"]),
+    ("lib",        &[]),
+    ("main",       &["cli"]),
 ];
 
 /// Layers that every layer may import, except the helpers themselves.
@@ -508,14 +511,17 @@ fn pure_layers_read_no_clock_and_do_no_io() {
         "compat",
         "config",
         "console",
+        "fix",
         "gitops",
         "journal",
         "lab",
+        "push_check",
         "redbutton",
         "runtime",
         "sources",
         "text_file",
         "tui",
+        "workflows",
     ];
     let words = [
         "Timestamp::now",
@@ -586,7 +592,16 @@ fn the_gate_checks_the_glass_and_journals_an_intent_in_one_place() {
         let paths: BTreeSet<&str> = files.map(|file| file.path.as_str()).collect();
         paths.into_iter().collect()
     };
-    let writers = ["redbutton", "runtime", "console", "cli", "compat"];
+    let writers = [
+        "redbutton",
+        "runtime",
+        "push_check",
+        "fix",
+        "workflows",
+        "console",
+        "cli",
+        "compat",
+    ];
     assert_eq!(
         users(".open_for(", &writers),
         ["redbutton/gate/confirm.rs", "redbutton/gate/glass.rs"]

@@ -17,12 +17,12 @@ use crate::{
         context::Ctx,
         exit::Exit,
         print::{complain, say},
-        replan::{self, ReplanError, ServerPlanner},
         snapshot::Snapshot,
         terminal::{at_terminal, user},
         writer::{WriteConnection, executor},
     },
     text::{capitalized, clean, shell_words, width, wrap},
+    workflows::replan::{self, ReplanError, ServerPlanner},
 };
 
 /// The answer that confirms a change which needs no other text.

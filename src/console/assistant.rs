@@ -15,13 +15,9 @@ use crate::{
     config::{EditError, ModelChoice},
     domain::ObjectRef,
     insight::{draft::Lesson, suggestion::Suggestion},
-    runtime::{
-        assistant::{AskError, Assistant, draft, setup},
-        context::Ctx,
-        runbooks::LazyRunbooks,
-        snapshot::Snapshot,
-    },
+    runtime::{context::Ctx, runbooks::LazyRunbooks, snapshot::Snapshot},
     tui::{AssistantReply, Disclosure, Event, EventSender, ModelSetup, OfferedModel, SavedDraft},
+    workflows::assistant::{AskError, Assistant, draft, setup},
 };
 
 /// The reason why a question has no suggestion.

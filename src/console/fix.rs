@@ -11,23 +11,19 @@ use super::{
 use crate::{
     config::ConfigError,
     domain::{LogBook, Time, edit::Proposal},
+    fix::{FixError, FixSubject, Fixer, can_store_checkout, store_checkout},
     insight::diagnosis::{Conclusion, DiagnosisInput},
     inventory::Inventory,
+    push_check::assess_push,
     redbutton::{
         GitWay,
         command::Judgement,
         git::{self, GitChangeError, PreparedFix},
     },
-    runtime::{
-        check::assess_push,
-        context::Ctx,
-        fix::{FixError, FixSubject, Fixer, can_store_checkout, store_checkout},
-        git_way,
-        runbooks::LazyRunbooks,
-        writer::executor,
-    },
+    runtime::{context::Ctx, runbooks::LazyRunbooks, writer::executor},
     sources::kube::KubeReader,
     tui::{CheckoutQuestion, Event, EventSender, FixJob, FixReply, FixRequest, FixResult, Problem},
+    workflows::git_way,
 };
 
 /// The reason why a job failed.

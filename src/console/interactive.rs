@@ -7,6 +7,7 @@ use tokio::sync::oneshot;
 
 use crate::{
     domain::{LogBook, Time},
+    fix::guest_playbooks,
     insight::diagnosis::{DiagnosisInput, inside::assess},
     mask::Masked,
     redbutton::command::{ClearedCommand, TerminalUse},
@@ -16,7 +17,6 @@ use crate::{
             inside::{self, InsideError},
         },
         context::Ctx,
-        fix::guest_playbooks,
         guest_shell,
         runbooks::LazyRunbooks,
         subprocess,

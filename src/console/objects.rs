@@ -4,13 +4,10 @@ use super::editor;
 use crate::{
     domain::ObjectRef,
     inventory::Inventory,
-    runtime::{
-        context::Ctx,
-        unwatched::{manifest_file, supplement},
-        writer::executor,
-    },
+    runtime::{context::Ctx, writer::executor},
     sources::kube::KubeReader,
     tui::{EditReply, EditRequest, Event, EventSender},
+    workflows::unwatched::{manifest_file, supplement},
 };
 
 /// What the requests need of the current context.

@@ -7,11 +7,11 @@ use crate::{
     redbutton::{Authorized, DryRun, Executed, OperationPlan, PlanInputs, Stop, Work, Writer},
     runtime::{
         context::Ctx,
-        replan::{self, ServerPlanner},
         writer::{WriteConnection, WriterError, executor},
     },
     sources::{kube::KubeReader, monitoring::Connector},
     tui::{Event, EventSender},
+    workflows::replan::{self, ServerPlanner},
 };
 
 /// Serves the requests for one dialog.

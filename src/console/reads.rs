@@ -9,13 +9,13 @@ use crate::{
     runtime::{
         backends,
         context::Ctx,
-        evidence::collect,
         output::{self, forecasts::Forecasts},
         runbooks::LazyRunbooks,
         snapshot::Snapshot,
     },
     sources::{argocd, kube::KubeReader, proxmox},
     tui::{CapacityReport, Event, EventSender, LogFailure},
+    workflows::evidence::collect,
 };
 
 pub(super) const NO_CLUSTER: &str = "not connected to a live cluster";

@@ -24,7 +24,7 @@ use crate::{
     journal::{Journal, ListedRecord, ProgressLog, ProgressLogError},
     redbutton::{Stop, command::broken_rules},
     runtime::{
-        approvals, context::Ctx, journal, keeping::KeepingWatch, monitoring, policy,
+        approvals, context::Ctx, journal, keeping::KeepingWatch, monitoring,
         runbooks::LazyRunbooks, subprocess,
     },
     sources::{config_data::SecretAccess, kube::LogQuery},
@@ -32,6 +32,7 @@ use crate::{
         AssistantRequest, Event, EventSender, InteractiveReply, Job, JobReceiver, LOG_TAIL,
         LogRequest, LogStart, Stamped,
     },
+    workflows::policy::evaluate,
 };
 
 /// The response to work that was requested before a context switch.
@@ -156,7 +157,7 @@ impl Worker {
                 now,
             } => self.session.read(async move {
                 let selected = namespace.clone();
-                let results = policy::evaluate(&ctx, *inventory, reader, selected, now).await;
+                let results = evaluate(&ctx, *inventory, reader, selected, now).await;
                 let event = Event::PolicyChecked(Box::new(results), namespace);
                 ui.send(event).await.ok();
             }),

@@ -44,19 +44,19 @@ impl Batch {
 
 /// The end of a group of reads: one request time-out after the last that succeeded. A slow server is
 /// read to the end, and the many logs of a node that is down cost one time-out in all.
-pub(super) struct Deadline {
+pub(crate) struct Deadline {
     timeout: Duration,
     at: watch::Sender<Instant>,
 }
 
 impl Deadline {
-    pub(super) fn new(timeout: Duration) -> Self {
+    pub(crate) fn new(timeout: Duration) -> Self {
         let at = watch::Sender::new(Instant::now() + timeout);
         Self { timeout, at }
     }
 
     /// Returns the result of a read, unless the deadline passes first.
-    pub(super) async fn before<T>(&self, read: impl Future<Output = T>) -> Option<T> {
+    pub(crate) async fn before<T>(&self, read: impl Future<Output = T>) -> Option<T> {
         let mut read = pin!(read);
         loop {
             let at = *self.at.borrow();

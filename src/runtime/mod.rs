@@ -2,21 +2,15 @@
 //! the local stores.
 
 pub(crate) mod approvals;
-pub(crate) mod assistant;
 pub(crate) mod backends;
-pub(crate) mod check;
 pub(crate) mod cleared;
 pub(crate) mod context;
 pub(crate) mod dump_input;
-pub(crate) mod evidence;
 pub(crate) mod exit;
 pub(crate) mod fetcher;
 pub(crate) mod file_error;
-pub(crate) mod fix;
-pub(crate) mod git_way;
 pub(crate) mod guest_shell;
 pub(crate) mod incident_log;
-pub(crate) mod investigate;
 pub(crate) mod journal;
 mod journal_format;
 pub(crate) mod keeping;
@@ -26,14 +20,11 @@ pub(crate) mod monitoring;
 mod once_map;
 pub(crate) mod output;
 pub(crate) mod policy;
-mod policy_inputs;
 pub(crate) mod print;
-pub(crate) mod replan;
 pub(crate) mod requests;
 pub(crate) mod runbooks;
 pub(crate) mod snapshot;
 pub(crate) mod subprocess;
 pub(crate) mod terminal;
-pub(crate) mod unwatched;
 pub(crate) mod wait_line;
 pub(crate) mod writer;

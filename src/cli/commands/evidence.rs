@@ -7,14 +7,13 @@ use crate::{
     cli::{output::reads, subject},
     runtime::{
         context::Ctx,
-        evidence,
         exit::Exit,
         print::{complain, say},
         runbooks,
         snapshot::gather_for_diagnosis,
     },
-    sources::config_data::SecretAccess,
-    sources::proxmox::HostReads,
+    sources::{config_data::SecretAccess, proxmox::HostReads},
+    workflows::evidence,
 };
 
 /// Options of `evidence`.

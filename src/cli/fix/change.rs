@@ -3,11 +3,12 @@
 
 use crate::{
     cli::confirm::{self, ConfirmError, Reviewed},
+    fix::Fixer,
     redbutton::{
         NotStarted,
         git::{ClusterState, GitChange, GitChangeError, GitGate, GitOutcome, PreparedFix, execute},
     },
-    runtime::{context::Ctx, fix::Fixer, snapshot::gather, terminal::user, writer::executor},
+    runtime::{context::Ctx, snapshot::gather, terminal::user, writer::executor},
 };
 
 /// The reason why the change was not made.

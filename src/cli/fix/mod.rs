@@ -12,6 +12,7 @@ use clap::{Args, ValueEnum};
 use crate::{
     cli::subject,
     domain::{Kind, ObjectRef, edit::Proposal},
+    fix::{FixError, FixSubject, Fixer},
     gitops::Location,
     insight::{
         diagnosis::Runbooks,
@@ -25,7 +26,6 @@ use crate::{
     runtime::{
         context::{Ctx, DEMO_CHECKOUT_ONLY},
         exit::Exit,
-        fix::{FixError, FixSubject, Fixer},
         print::complain,
         runbooks,
         snapshot::{Snapshot, gather_for_diagnosis},

@@ -4,14 +4,10 @@ use std::path::Path;
 
 use crate::{
     domain::{Kind, ObjectRef},
+    fix::{FixSubject, Fixer},
     insight::{diagnosis::Runbooks, policy::Finding},
-    runtime::{
-        context::Ctx,
-        fix::{FixSubject, Fixer},
-        investigate::diagnose_with,
-        policy::evaluate_with_repo,
-        snapshot::Snapshot,
-    },
+    runtime::{context::Ctx, snapshot::Snapshot},
+    workflows::{investigate::diagnose_with, policy::evaluate_with_repo},
 };
 
 /// The reason why no single problem was chosen.

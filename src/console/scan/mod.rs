@@ -11,6 +11,7 @@ use std::{
 
 use crate::{
     domain::{Freshness, Kind, LogBook, Object, ObjectRef, Time},
+    fix::Fixer,
     insight::{
         diagnosis::{
             Conclusion, DiagnosisInput, Reads, Runbooks, add_unread, conclusion_of, is_large,
@@ -20,15 +21,10 @@ use crate::{
     },
     inventory::Inventory,
     journal::History,
-    runtime::{
-        context::Ctx,
-        fetcher::fetch,
-        fix::Fixer,
-        investigate::{QUICK_INCIDENTS, THOROUGH_INCIDENTS},
-        journal,
-    },
+    runtime::{context::Ctx, fetcher::fetch, journal},
     sources::{config_data::SecretAccess, kube::KubeReader},
     tui::{Event, EventSender},
+    workflows::investigate::{QUICK_INCIDENTS, THOROUGH_INCIDENTS},
 };
 use evidence::{EvidenceCache, Needs};
 use thread::{ScanThread, cpu_time};

@@ -11,12 +11,10 @@ use tokio::task::JoinSet;
 use super::ScanRequest;
 use crate::{
     domain::{ObjectRef, Text},
+    fix::{Fixer, applications_of},
     insight::{commits::GitTrace, diagnosis::Conclusion, incidents::SharedScan},
     inventory::Inventory,
-    runtime::{
-        fix::{Fixer, applications_of},
-        investigate::QUICK_INCIDENTS,
-    },
+    workflows::investigate::QUICK_INCIDENTS,
 };
 
 /// The time after which a history with a gap is read again, for a diagnosis on screen. The user may have pulled.

@@ -1,5 +1,5 @@
 //! Ties a cause to Git: to the manifest that a sync fails on, and to the commit that changed or removed
-//! what fails. `runtime::fix` reads the history; the decisions are made here.
+//! what fails. `crate::fix` reads the history; the decisions are made here.
 
 mod blame;
 mod explain;

@@ -1,4 +1,4 @@
-//! The parts of the check of a push that need no I/O. `runtime::check` renders the manifests, asks the
+//! The parts of the check of a push that need no I/O. `push_check` renders the manifests, asks the
 //! server, and calls these.
 
 mod argocd_version;

@@ -4,7 +4,7 @@ mod charts;
 mod checkouts;
 mod manifest;
 mod policy;
-pub(super) mod whole;
+pub(crate) mod whole;
 
 use std::{
     cell::OnceCell,

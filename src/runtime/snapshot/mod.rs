@@ -52,7 +52,7 @@ pub struct Snapshot {
     /// The source that was started for this snapshot. It stops when it is dropped.
     _source: Option<KubeSource>,
     secrets: SecretAccess,
-    pub(super) request_timeout: Duration,
+    pub(crate) request_timeout: Duration,
     /// Whether it belongs to a subcommand, whose user may be watching the terminal.
     shows_waits: bool,
 }
@@ -328,12 +328,12 @@ impl Snapshot {
     }
 
     /// Whether the objects come from a cluster, from which more can be read.
-    pub(super) const fn is_live(&self) -> bool {
+    pub(crate) const fn is_live(&self) -> bool {
         self.reader.is_some()
     }
 
     /// Whether the values of Secrets may be read.
-    pub(super) const fn reads_secrets(&self) -> bool {
+    pub(crate) const fn reads_secrets(&self) -> bool {
         self.secrets.reads_values()
     }
 

@@ -26,7 +26,6 @@ use crate::{
         context::Ctx,
         exit::Exit,
         file_error::FileError,
-        investigate::{self, Depth},
         print::{complain, say},
         runbooks,
         snapshot::{Snapshot, gather_for_diagnosis},
@@ -37,6 +36,7 @@ use crate::{
         dump::{CaptureDetails, CaptureExtras},
         kube::{KubeReader, ReaderError},
     },
+    workflows::investigate::{self, Depth},
 };
 use output::{ListFile, OpenError, Output};
 

@@ -14,13 +14,13 @@ use crate::{
         without_credentials,
     },
     journal::Registry,
+    push_check::{CheckError, CheckReport, PushedRef, pushed_ref},
     redbutton::{
         Change, DryRun, OperationPlan, WorkKind,
         command::{Assessment, TypedCommand, judge_line},
         git::hook::{CHECKED_VARIABLE, checked_ref},
     },
     runtime::{
-        check::{CheckError, CheckReport, PushedRef, pushed_ref},
         cleared::begin::begin,
         context::Ctx,
         exit::Exit,

@@ -11,8 +11,8 @@ use self::session::Session;
 use crate::{
     cli::{output::diff::print_diff, push_hook::install},
     gitops::GitError,
+    push_check::{CheckError, revisions_of_checkout},
     runtime::{
-        check::{CheckError, revisions_of_checkout},
         context::Ctx,
         exit::Exit,
         print::{complain, say},

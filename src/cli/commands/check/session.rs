@@ -7,9 +7,9 @@ use tokio::signal::unix::{SignalKind, signal};
 use super::CheckArgs;
 use crate::{
     gitops::{CacheMode, CheckRun, comparison::Revisions},
+    push_check::{CheckError, CheckReport, Checker},
     redbutton::OperationPlan,
     runtime::{
-        check::{CheckError, CheckReport, Checker},
         context::Ctx,
         exit::Exit,
         manifests::checkouts_of,

@@ -12,14 +12,9 @@ use crate::{
         diagnosis::Runbooks,
         suggestion::{LABEL, Question, Suggestion},
     },
-    runtime::{
-        assistant::{AskError, Assistant},
-        context::Ctx,
-        print::complain,
-        snapshot::Snapshot,
-        terminal::at_terminal,
-    },
+    runtime::{context::Ctx, print::complain, snapshot::Snapshot, terminal::at_terminal},
     text::clean,
+    workflows::assistant::{AskError, Assistant},
 };
 
 /// The reason why there is no suggestion.

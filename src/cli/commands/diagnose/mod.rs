@@ -22,6 +22,7 @@ use crate::{
         subject,
     },
     domain::{Kind, Subject},
+    fix::{FixError, FixSubject, Fixer},
     insight::{
         alerts::{Alerts, LinkedAlert},
         diagnosis::{ASK, Conclusion, Description, Diagnosis, Runbooks, gist, is_large},
@@ -31,8 +32,6 @@ use crate::{
     runtime::{
         context::Ctx,
         exit::Exit,
-        fix::{FixError, FixSubject, Fixer},
-        investigate::{self, Depth},
         journal,
         print::{complain, say},
         runbooks,
@@ -40,6 +39,7 @@ use crate::{
     },
     sources::{config_data::SecretAccess, proxmox::HostReads},
     text::shell_word,
+    workflows::investigate::{self, Depth},
 };
 
 /// Maximum length of the quote of an incident in the list.

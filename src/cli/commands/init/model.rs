@@ -3,8 +3,8 @@
 use super::{InitError, Setup, heading};
 use crate::{
     config::ModelChoice,
-    runtime::assistant::{Assistant, setup},
     text::clean,
+    workflows::assistant::{Assistant, setup},
 };
 
 pub(super) async fn offer(setup: &mut Setup) -> Result<(), InitError> {

@@ -12,14 +12,11 @@ use crate::{
     gitops::CacheMode,
     insight::policy::{Judgement, Severity, Unjudged},
     runtime::{
-        context::Ctx,
-        exit::Exit,
-        manifests::Located,
-        policy::{evaluate_manifests, evaluate_with_repo},
-        print::say,
+        context::Ctx, exit::Exit, manifests::Located, policy::evaluate_manifests, print::say,
         snapshot::gather_with_charts,
     },
     text::clean,
+    workflows::policy::evaluate_with_repo,
 };
 
 /// Options of `policy`.

@@ -10,15 +10,9 @@ use clap::{Args, ValueEnum};
 use crate::{
     cli::output::report::{collect, print},
     insight::{alerts::Alerts, capacity::CapacityOverview, diagnosis::Description},
-    runtime::{
-        context::Ctx,
-        exit::Exit,
-        investigate::{self, Depth},
-        print::say,
-        runbooks,
-        snapshot::gather_for_diagnosis,
-    },
+    runtime::{context::Ctx, exit::Exit, print::say, runbooks, snapshot::gather_for_diagnosis},
     sources::{config_data::SecretAccess, proxmox::HostReads},
+    workflows::investigate::{self, Depth},
 };
 
 /// Print the overview and exit

@@ -2,21 +2,23 @@
 
 use crate::{
     inventory::{Inventory, NO_CLUSTER},
+    push_check::assess_command,
     redbutton::{
         Change, DryRun, ImpactLevel, ImpactLine, OperationPlan, Refusal, Rules, Stop,
         command::{Assessment, Judgement, TypedCommand},
     },
     runtime::{
-        check::assess_command,
         context::Ctx,
-        git_way,
         print::complain,
-        replan::{self, ServerPlanner},
         snapshot::{Snapshot, gather, gather_cluster},
         subprocess::resolve_context,
         writer::{DryRunError, WriteConnection},
     },
     sources::kube::FreshReadError,
+    workflows::{
+        git_way,
+        replan::{self, ServerPlanner},
+    },
 };
 
 /// The reason why a command must not run.

@@ -8,12 +8,12 @@ use crate::{
     cli::output::reads,
     insight::volumes::backup::BackupStatus,
     inventory::Inventory,
+    push_check::assess_command,
     redbutton::{
         ImpactLevel, ImpactLine, KeepOffer, Refusal,
         command::{Assessment, BrokenRule, Judgement, Verdict, plan_command},
     },
     runtime::{
-        check::assess_command,
         context::Ctx,
         exit::Exit,
         print::{complain, say},

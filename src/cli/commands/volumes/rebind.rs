@@ -19,8 +19,9 @@ use crate::{
         },
     },
     redbutton::operation::rebind::{self, Obstacle, gives_up_volume},
-    runtime::{context::Ctx, exit::Exit, git_way, print::complain, snapshot::Snapshot},
+    runtime::{context::Ctx, exit::Exit, print::complain, snapshot::Snapshot},
     text::clean,
+    workflows::git_way,
 };
 
 /// The number of volumes of other PVCs that are suggested.

@@ -4,9 +4,9 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::{ReadTool, ToolError, call::Call};
-use crate::runtime::{
-    check::{Checker, revisions_of_checkout},
-    manifests::checkouts_of,
+use crate::{
+    push_check::{Checker, revisions_of_checkout},
+    runtime::manifests::checkouts_of,
 };
 
 #[derive(Deserialize, JsonSchema)]

@@ -11,10 +11,10 @@ use crate::{
         alerts::Alerts,
         diagnosis::{Conclusion, Diagnosis},
     },
-    runtime::{
+    runtime::journal,
+    workflows::{
         evidence,
         investigate::{Depth, diagnose_object},
-        journal,
     },
 };
 

@@ -13,8 +13,9 @@ use crate::{
     },
     insight::{status, volumes::backup::Backups},
     inventory::{DetailKey, Inventory},
-    runtime::{evidence, fetcher::Batch, snapshot::Snapshot},
+    runtime::{fetcher::Batch, snapshot::Snapshot},
     sources::kube::KubeReader,
+    workflows::evidence,
     yaml,
 };
 

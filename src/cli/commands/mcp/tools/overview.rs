@@ -10,9 +10,9 @@ use crate::{
         report::{collect, print},
     },
     insight::{alerts::Alerts, diagnosis::Description},
-    runtime::{
+    runtime::manifests::Located,
+    workflows::{
         investigate::{self, Depth},
-        manifests::Located,
         policy::evaluate,
     },
 };

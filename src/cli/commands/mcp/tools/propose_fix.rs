@@ -12,9 +12,9 @@ use crate::{
         ObjectRef,
         edit::{EditOp, FieldEdit, Proposal},
     },
+    fix::{FixError, FixSubject, Fixer},
     insight::fix::FieldValue,
     redbutton::git::PreparedFix,
-    runtime::fix::{FixError, FixSubject, Fixer},
 };
 
 const GIVE_VALUES: &str =

@@ -3,13 +3,11 @@
 use super::owners::with_controllers;
 use crate::{
     domain::{App, Kind, Meta, Object, ObjectRef, edit::FieldPath},
+    fix::{FixError, Fixer},
     gitops::{ManifestFile, SourceError},
     inventory::Inventory,
     redbutton::describe_sources,
-    runtime::{
-        context::Ctx,
-        fix::{FixError, Fixer},
-    },
+    runtime::context::Ctx,
     sources::kube::KubeReader,
 };
 

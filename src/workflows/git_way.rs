@@ -2,11 +2,12 @@
 
 use futures::future::join_all;
 
-use super::{context::Ctx, fix::Fixer};
 use crate::{
     config::ConfigError,
+    fix::Fixer,
     inventory::Inventory,
     redbutton::{GitLookup, GitWay, InGit},
+    runtime::context::Ctx,
     sources::kube::KubeReader,
 };
 

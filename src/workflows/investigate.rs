@@ -2,14 +2,9 @@
 
 use std::{collections::BTreeSet, sync::Arc};
 
-use super::{
-    context::Ctx,
-    fetcher::Batch,
-    fix::{Fixer, applications_of},
-    snapshot::Snapshot,
-};
 use crate::{
     domain::{LogKey, LogSize, ObjectRef},
+    fix::{Fixer, applications_of},
     insight::{
         diagnosis::{
             Conclusion, Description, DiagnosisInput, Reads, Runbooks, add_unread, conclusion_of,
@@ -17,6 +12,7 @@ use crate::{
         },
         incidents::{Cache, Scan, SharedScan},
     },
+    runtime::{context::Ctx, fetcher::Batch, snapshot::Snapshot},
 };
 
 /// Maximum number of rounds of reading. A log may name a ConfigMap, which names a Service, whose
@@ -252,7 +248,7 @@ pub(crate) async fn scan(
             scan.add_trace(&found.subject, &trace, runbooks, snapshot.now);
         }
     }
-    super::incident_log::of(ctx, &snapshot.inventory).mark_snoozed(
+    crate::runtime::incident_log::of(ctx, &snapshot.inventory).mark_snoozed(
         &mut scan.incidents,
         &snapshot.inventory,
         snapshot.now,

@@ -23,8 +23,8 @@ use crate::{
         push::{AppSync, CheckKind, ObjectResult, Severity, Syncs},
     },
     inventory::Inventory,
+    push_check::Checker,
     redbutton::git::PreparedFix,
-    runtime::check::Checker,
 };
 
 /// The most sources that one line names.

@@ -3,18 +3,18 @@
 mod extract;
 mod manifests;
 
-use super::{
-    context::Ctx,
-    fetcher::{self, Batch},
-    investigate::{self, input},
-    journal,
-    snapshot::Snapshot,
-};
+use super::investigate::{self, input};
 use crate::{
     domain::{Key, Kind, LogBook, LogKey, LogSize, Lookup, ObjectRef, Text},
     insight::{
         diagnosis::Runbooks,
         evidence::{self, Collector, EvidenceBundle, Extent, Piece},
+    },
+    runtime::{
+        context::Ctx,
+        fetcher::{self, Batch},
+        journal,
+        snapshot::Snapshot,
     },
     sources::config_data::SecretAccess,
 };

@@ -20,7 +20,6 @@ use futures::FutureExt;
 use serde_json::Value;
 use tokio::task::spawn_blocking;
 
-use super::context::Ctx;
 use crate::{
     config::ConfigError,
     domain::{
@@ -35,11 +34,12 @@ use crate::{
         policy::Finding,
     },
     inventory::Inventory,
+    push_check::Checker,
     redbutton::{
         Rules,
         git::{GitGate, PreparedFix},
     },
-    runtime::{check::Checker, manifests::checkouts_of},
+    runtime::{context::Ctx, manifests::checkouts_of},
     sources::kube::KubeReader,
 };
 

@@ -15,7 +15,7 @@ use consent::Consent;
 pub(crate) use error::AskError;
 use model::{Destination, Model};
 
-use super::{context::Ctx, evidence::collect_within, snapshot::Snapshot};
+use super::evidence::collect_within;
 use crate::{
     config::AssistantConfig,
     domain::ObjectRef,
@@ -24,6 +24,7 @@ use crate::{
         evidence::Extent,
         suggestion::{Answer, MAX_READS_PER_ROUND, Question, Suggestion, follow_up},
     },
+    runtime::{context::Ctx, snapshot::Snapshot},
     sources::assistant::Message,
 };
 

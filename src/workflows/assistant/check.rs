@@ -2,6 +2,7 @@
 
 use crate::{
     domain::ObjectRef,
+    fix::{FixError, Fixer},
     gitops::SourceError,
     insight::{
         evidence::EvidenceBundle,
@@ -16,14 +17,9 @@ use crate::{
         command::{Verdict, judge_line, runs_freely},
         git::PreparedFix,
     },
-    runtime::{
-        approvals,
-        context::Ctx,
-        evidence::{self, PieceError},
-        fix::{FixError, Fixer},
-        snapshot::Snapshot,
-    },
+    runtime::{approvals, context::Ctx, snapshot::Snapshot},
     text::clean,
+    workflows::evidence::{self, PieceError},
 };
 
 /// Checks an answer against the evidence that the model was given, and against the cluster.

@@ -15,10 +15,10 @@ use crate::{
     runtime::{
         context::Ctx,
         file_error::FileError,
-        investigate,
         runbooks::{self, LoadError},
         snapshot::Snapshot,
     },
+    workflows::investigate,
 };
 
 /// The reason why no draft was saved.

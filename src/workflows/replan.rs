@@ -2,18 +2,18 @@
 
 use futures::future::BoxFuture;
 
-use super::{
-    check::assess_push,
-    context::Ctx,
-    fix::Fixer,
-    journal,
-    snapshot::{Snapshot, kube_settings},
-};
 use crate::{
     config::ConfigError,
     domain::Kind,
+    fix::Fixer,
     inventory::{Basis, Inventory},
+    push_check::assess_push,
     redbutton::{NotPlanned, OperationPlan, PlanInputs, Planner, PlannerError, Rules, Work},
+    runtime::{
+        context::Ctx,
+        journal,
+        snapshot::{Snapshot, kube_settings},
+    },
     sources::kube::{FreshReadError, KubeReader, KubeSettings},
 };
 

@@ -8,12 +8,9 @@ use crate::{
         suggestion::{ReadRequest, Reading, find_object},
     },
     mask::Masked,
-    runtime::{
-        context::Ctx,
-        evidence::{self, PieceError},
-        snapshot::Snapshot,
-    },
+    runtime::{context::Ctx, snapshot::Snapshot},
     text::clean,
+    workflows::evidence::{self, PieceError},
 };
 
 /// Stands for the lines that were cut.

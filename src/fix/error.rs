@@ -56,7 +56,7 @@ pub(crate) enum FixError {
     #[error("{} has no source in Git, and so no commits", .0.short())]
     NoHistory(ObjectRef),
     #[error(transparent)]
-    Check(#[from] crate::runtime::check::CheckError),
+    Check(#[from] crate::push_check::CheckError),
     #[error("interrupted: {0}")]
     Task(#[from] tokio::task::JoinError),
 }
