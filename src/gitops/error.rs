@@ -2,7 +2,7 @@
 
 use std::io;
 
-use super::git::GitError;
+use super::repository::git::GitError;
 use crate::domain::{ObjectRef, edit::EditError};
 
 /// A reason why there is no location or no patch. Nothing was changed.
@@ -76,7 +76,7 @@ pub(crate) enum SourceError {
         message: String,
     },
     #[error("{}:{}: {}", .0.file, .0.line, .0.message)]
-    Defect(super::defects::Defect),
+    Defect(super::source::defects::Defect),
     #[error("the checkout lacks the commit {0} that Argo CD is at: run git pull")]
     CommitMissing(String),
     #[error("commit {commit} cannot be taken back: {reason}")]

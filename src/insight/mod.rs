@@ -38,41 +38,29 @@ pub(crate) mod admission;
 pub mod advise;
 pub(crate) mod alerts;
 pub mod capacity;
-pub(crate) mod certainty;
 pub(crate) mod commits;
-mod crashes;
 pub mod diagnosis;
 pub(crate) mod draft;
-mod drift;
 pub(crate) mod evidence;
 pub(crate) mod fix;
 mod fuse;
 pub(crate) mod graph;
+pub(crate) mod health;
 pub mod incidents;
-mod level;
-mod node_update;
 pub mod policy;
 pub(crate) mod push;
-pub(crate) mod pve_health;
-mod reboot;
-mod renewal;
 pub(crate) mod revisions;
-mod runs;
 pub(crate) mod scaffold;
-mod secret_path;
-pub(crate) mod status;
 pub(crate) mod suggestion;
-mod superseded;
 pub mod symptoms;
 pub mod timeline;
 pub(crate) mod trends;
 pub(crate) mod upgrades;
-pub(crate) mod urls;
 pub(crate) mod vm_fate;
 pub(crate) mod volumes;
 
 pub use crate::compat::insight::root::*;
-pub use level::Level;
+pub use health::level::Level;
 pub use volumes::backup;
 pub use volumes::storage_path::{Stage, StageStatus, storage_path};
 
@@ -85,5 +73,5 @@ pub(crate) fn stuck_path(
     if !of_volume.is_empty() {
         return of_volume;
     }
-    secret_path::stuck_path(inventory, diagnosis).unwrap_or_default()
+    diagnosis::secret_path::stuck_path(inventory, diagnosis).unwrap_or_default()
 }

@@ -6,7 +6,8 @@ use super::CheckError;
 use crate::gitops::{
     Checkout,
     comparison::{Branch, IfUnfollowed, Revisions, Version},
-    git, without_credentials,
+    repository::git,
+    without_credentials,
 };
 
 fn commit(checkout: &Checkout, revision: &str) -> Result<String, CheckError> {

@@ -69,7 +69,7 @@ impl Deadline {
     }
 
     /// Notes that a read has succeeded.
-    pub(super) fn extend(&self) {
+    pub(crate) fn extend(&self) {
         self.at.send_replace(Instant::now() + self.timeout);
     }
 }

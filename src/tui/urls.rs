@@ -1,7 +1,7 @@
 //! The keys that open and copy the URL of an Ingress or a Route.
 
 use super::{app::App, channel::Job, chrome::picker, selection::current};
-use crate::insight::urls::{has_urls, is_wildcard, urls_of};
+use crate::insight::addresses::urls::{has_urls, is_wildcard, urls_of};
 
 /// What the user wants to do with a URL.
 #[derive(Clone, Copy, PartialEq, Eq)]

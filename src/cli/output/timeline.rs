@@ -2,7 +2,7 @@
 
 use crate::{
     insight::{
-        certainty::Certainty,
+        diagnosis::certainty::Certainty,
         timeline::{Suspect, TimedChange},
     },
     text::{clean, seconds},

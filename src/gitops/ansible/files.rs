@@ -11,7 +11,7 @@ use serde_json::Value;
 
 use crate::{
     domain::{FileLine, edit::FieldPath, secret_patterns::has_word},
-    gitops::git::{self, GitError},
+    gitops::repository::git::{self, GitError},
     yaml,
 };
 

@@ -16,7 +16,7 @@ mod variable;
 mod variable_files;
 
 use self::projects::Projects;
-use super::{checkouts::Checkouts, git::GitError};
+use super::repository::{checkouts::Checkouts, git::GitError};
 use crate::domain::{AnsibleSources, Guest, GuestSource, ObjectRef};
 
 pub(crate) use runs::{NoRun, runs};

@@ -8,7 +8,7 @@ use super::{
 };
 use crate::{
     domain::{AnsibleSources, Guest},
-    gitops::{checkouts::Checkouts, git::GitError},
+    gitops::repository::{checkouts::Checkouts, git::GitError},
 };
 
 /// The Ansible files of the checkouts.

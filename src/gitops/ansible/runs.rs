@@ -19,7 +19,7 @@ use crate::{
         CompactSort, FileLine, Guest, InventoryEntry, PlaybookRun, join_truncated,
         secret_patterns::has_word,
     },
-    gitops::{checkouts::Checkouts, git::GitError},
+    gitops::repository::{checkouts::Checkouts, git::GitError},
 };
 
 const CONFIG: &str = "ansible.cfg";

@@ -11,7 +11,7 @@ use sha2::{Digest, Sha256};
 use crate::{
     gitops::{
         error::SourceError,
-        tool::{self, CheckRun},
+        source::tool::{self, CheckRun},
     },
     text::git_url::without_credentials,
 };

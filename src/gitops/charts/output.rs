@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::gitops::{place::Place, rendering::Rendering, target::Identity};
+use crate::gitops::source::{place::Place, rendering::Rendering, target::Identity};
 
 /// The result of `helm template`.
 #[derive(Clone, Debug)]

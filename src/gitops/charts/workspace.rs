@@ -13,7 +13,7 @@ use super::{
 };
 use crate::{
     domain::edit::FieldEdit,
-    gitops::{error::SourceError, patch::FileChange, place::Place},
+    gitops::{error::SourceError, patch::FileChange, source::place::Place},
 };
 
 /// The chart cache, and the results of Helm's runs.

@@ -12,7 +12,7 @@ use crate::{
         fate::SyncPolicy,
         json::name,
     },
-    gitops::{application::AppSource, defects::Defect, rendering::Build, traced::Traced},
+    gitops::source::{application::AppSource, defects::Defect, rendering::Build, traced::Traced},
 };
 
 /// The field of a generated manifest that says what was not expanded. No server is given such a manifest.

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use super::tree::Tree;
-use crate::domain::{declared::application_set::git_generators, json::text};
 use crate::{
-    gitops::{application::AppSource, checkout::Checkout},
+    domain::{declared::application_set::git_generators, json::text},
+    gitops::{repository::checkout::Checkout, source::application::AppSource},
     text::git_url::same_repository,
 };
 use serde_json::Value;

@@ -14,7 +14,7 @@ use crate::{
         fate::{Desired, ObjectOptions, fate_under},
         json::{items, name},
     },
-    gitops::{application::AppSource, verify::is_same_object},
+    gitops::{patch::verify::is_same_object, source::application::AppSource},
 };
 
 /// What a parent does to one of its Applications.

@@ -18,11 +18,15 @@ use crate::{
         json::name,
     },
     gitops::{
-        application::AppSource,
-        checkouts::Checkouts,
-        defects::{Defect, defect_in},
-        draft::{file_name, parent},
         kustomize,
+        repository::{
+            checkouts::Checkouts,
+            draft::{file_name, parent},
+        },
+        source::{
+            application::AppSource,
+            defects::{Defect, defect_in},
+        },
     },
 };
 

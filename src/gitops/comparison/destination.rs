@@ -8,7 +8,7 @@ use super::{
     branch::{Branch, may_be_branch},
     tree::{Tree, Version},
 };
-use crate::gitops::{application::AppSource, checkout::Checkout};
+use crate::gitops::{repository::checkout::Checkout, source::application::AppSource};
 
 /// Two versions of a checkout, and the branch that goes from one to the other.
 #[derive(Clone, Debug)]

@@ -16,14 +16,16 @@ use crate::{
         json::name,
     },
     gitops::{
-        application::AppSource,
         deployed::line_in_template,
-        draft::parent,
         kustomize,
         manifests::{is_manifest_file, place_of},
-        rendering::BuildOption,
-        target::without_hash,
-        traced::{Traced, read_objects},
+        repository::draft::parent,
+        source::{
+            application::AppSource,
+            rendering::BuildOption,
+            target::without_hash,
+            traced::{Traced, read_objects},
+        },
     },
 };
 use serde_json::Value;

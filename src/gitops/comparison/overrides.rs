@@ -8,11 +8,10 @@ use crate::{
         json::{name, text},
     },
     gitops::{
-        application::AppSource,
-        defects::Defect,
-        draft::{Draft, child},
         error::SourceError,
         helm::substitute_variables,
+        repository::draft::{Draft, child},
+        source::{application::AppSource, defects::Defect},
     },
 };
 

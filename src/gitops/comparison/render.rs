@@ -21,14 +21,15 @@ use crate::{
         json::{items, name, text},
     },
     gitops::{
-        application::AppSource,
-        checkouts::Checkouts,
-        defects::{Defect, defect_in, syntax_error_in},
-        draft::file_name,
         error::SourceError,
         kustomize::Inputs,
         origin::{self, Origin},
-        rendering::Build,
+        repository::{checkouts::Checkouts, draft::file_name},
+        source::{
+            application::AppSource,
+            defects::{Defect, defect_in, syntax_error_in},
+            rendering::Build,
+        },
         survey::unlisted,
     },
 };

@@ -10,11 +10,11 @@ use super::{
 };
 use crate::{
     gitops::{
-        application::AppSource,
-        checkout::Checkout,
-        checkouts::Checkouts,
-        git,
-        tool::{self, CheckRun},
+        repository::{checkout::Checkout, checkouts::Checkouts, git},
+        source::{
+            application::AppSource,
+            tool::{self, CheckRun},
+        },
     },
     text::git_url::{same_repository, without_credentials},
 };

@@ -19,8 +19,9 @@ use crate::{
         json::{items, name},
     },
     gitops::{
-        application::AppSource, defects::Defect, error::SourceError, git, rendering::Build,
-        traced::read_objects,
+        error::SourceError,
+        repository::git,
+        source::{application::AppSource, defects::Defect, rendering::Build, traced::read_objects},
     },
 };
 

@@ -17,15 +17,16 @@ use crate::{
         edit::{EditOp, FieldEdit, PathEdit, PathStep},
     },
     gitops::{
-        application::AppSource,
-        checkouts::Checkouts,
-        draft::yaml_error,
         error::SourceError,
         kustomize::{self, paths},
         origin::Origin,
         patch::FileChange,
-        source::write_all,
-        target::{Identity, Target},
+        repository::{checkouts::Checkouts, draft::yaml_error},
+        source::{
+            application::AppSource,
+            target::{Identity, Target},
+            write_all,
+        },
     },
     yaml,
 };

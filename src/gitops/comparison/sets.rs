@@ -18,7 +18,10 @@ use crate::{
         fate::APP_FINALIZER,
         json::{name, text},
     },
-    gitops::{application::AppSource, draft::parent, rendering::Build},
+    gitops::{
+        repository::draft::parent,
+        source::{application::AppSource, rendering::Build},
+    },
     yaml,
 };
 use serde_json::{Value, json};

@@ -9,14 +9,17 @@ use std::{
 use crate::{
     domain::declared::Declared,
     gitops::{
-        checkout::Checkout,
-        draft::Draft,
         error::SourceError,
-        git, kustomize,
+        kustomize,
         manifests::is_manifest_file,
         patch::FileChange,
+        repository::{
+            checkout::Checkout,
+            draft::Draft,
+            git,
+            version::{FileKind, VersionFiles},
+        },
         survey::{declared_in, list_files},
-        version::{FileKind, VersionFiles},
     },
 };
 

@@ -13,11 +13,10 @@ use super::{
     walk::RepoDiff,
 };
 use crate::gitops::{
-    application::AppSource,
-    defects::Defect,
-    draft::{child, file_name, parent},
     kustomize::{self, Inputs},
     manifests::is_manifest_file,
+    repository::draft::{child, file_name, parent},
+    source::{application::AppSource, defects::Defect},
 };
 
 /// Returns the kustomizations that read a changed file, each with whether another includes it.

@@ -12,7 +12,10 @@ use super::{
 };
 use crate::{
     domain::fate::{Desired, ObjectOptions, SyncPolicy, fate},
-    gitops::{checkouts::Checkouts, draft::parent, error::SourceError},
+    gitops::{
+        error::SourceError,
+        repository::{checkouts::Checkouts, draft::parent},
+    },
     par_map::par_map,
 };
 

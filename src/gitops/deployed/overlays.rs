@@ -7,20 +7,24 @@ use std::{
 
 use serde_json::Value;
 
-use crate::gitops::cache::without_schemas;
 use crate::{
     domain::{ObjectRef, edit::FieldPath, json::name},
     gitops::{
+        cache::without_schemas,
         charts::{ChartCache, Workspace},
-        checkout::Checkout,
-        draft::{Draft, child, parent},
         error::SourceError,
         helm::Chart,
         kustomize::{self, Inputs, RENDERERS},
         manifests::place_of,
-        rendering::Rendering,
-        target::{kind, namespace, reference, without_hash},
-        traced::Traced,
+        repository::{
+            checkout::Checkout,
+            draft::{Draft, child, parent},
+        },
+        source::{
+            rendering::Rendering,
+            target::{kind, namespace, reference, without_hash},
+            traced::Traced,
+        },
     },
 };
 

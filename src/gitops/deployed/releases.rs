@@ -12,13 +12,14 @@ use crate::{
         json::name,
     },
     gitops::{
-        application::AppSource,
-        checkouts::Checkouts,
-        draft::{child, file_name},
         error::SourceError,
         helm::{Chart, local_dependencies},
         kustomize,
-        target::kind,
+        repository::{
+            checkouts::Checkouts,
+            draft::{child, file_name},
+        },
+        source::{application::AppSource, target::kind},
     },
 };
 

@@ -8,13 +8,17 @@ use crate::{
         json::{items, name, text},
     },
     gitops::{
-        application::{AppSource, Plugin},
         charts::{CacheMode, Remote},
-        checkout::Checkout,
-        checkouts::Checkouts,
-        draft::{Draft, file_name},
         error::SourceError,
-        place::Place,
+        repository::{
+            checkout::Checkout,
+            checkouts::Checkouts,
+            draft::{Draft, file_name},
+        },
+        source::{
+            application::{AppSource, Plugin},
+            place::Place,
+        },
     },
 };
 

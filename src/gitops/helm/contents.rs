@@ -9,8 +9,8 @@ use crate::{
     domain::json::{items, text},
     gitops::{
         charts::Remote,
-        draft::{Draft, child},
         error::SourceError,
+        repository::draft::{Draft, child},
     },
 };
 

@@ -10,9 +10,9 @@ use crate::{
     domain::json::{items, text},
     gitops::{
         charts::Remote,
-        draft::{Draft, child, parent},
         error::SourceError,
-        place::Place,
+        repository::draft::{Draft, child, parent},
+        source::place::Place,
     },
 };
 

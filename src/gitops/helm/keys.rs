@@ -15,11 +15,10 @@ use crate::{
         json::{name, text},
     },
     gitops::{
-        compare::{is_empty, last_key},
-        draft::{Draft, prefix},
         error::SourceError,
-        image::Image,
-        target::kind,
+        patch::compare::{is_empty, last_key},
+        repository::draft::{Draft, prefix},
+        source::{image::Image, target::kind},
     },
 };
 

@@ -21,14 +21,18 @@ use self::render::TOOL;
 use super::{
     Build,
     charts::{Output, StandIn},
-    compare::same,
-    draft::Draft,
     error::SourceError,
-    place::Place,
-    rendering::{Renderer, Rendering},
-    source::Source,
-    target::{Identity, Target, reference},
-    verify::{self, Intent},
+    patch::{
+        compare::same,
+        verify::{self, Intent},
+    },
+    repository::draft::Draft,
+    source::{
+        Source,
+        place::Place,
+        rendering::{Renderer, Rendering},
+        target::{Identity, Target, reference},
+    },
 };
 use crate::domain::edit::{EditOp, FieldEdit, FieldPath};
 

@@ -11,15 +11,14 @@ use crate::{
         json::{items, name, text},
     },
     gitops::{
-        application::AppSource,
         charts::{LastRun, Output},
-        checkout::Checkout,
-        checkouts::Checkouts,
-        draft::{Draft, child, parent},
         error::SourceError,
-        rendering::Rendering,
-        target::kind,
-        tool,
+        repository::{
+            checkout::Checkout,
+            checkouts::Checkouts,
+            draft::{Draft, child, parent},
+        },
+        source::{application::AppSource, rendering::Rendering, target::kind, tool},
     },
 };
 

@@ -14,8 +14,11 @@ use crate::{
         json::{name, text},
     },
     gitops::{
-        charts::StandIn, compare::last_key, draft::Draft, error::SourceError,
-        secret_lines::secret_lines, target::Target,
+        charts::StandIn,
+        error::SourceError,
+        patch::{compare::last_key, secret_lines::secret_lines},
+        repository::draft::Draft,
+        source::target::Target,
     },
 };
 

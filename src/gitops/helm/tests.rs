@@ -6,7 +6,7 @@ use tempfile::TempDir;
 use super::*;
 use crate::{
     domain::{ObjectRef, edit::Proposal},
-    gitops::{self, Checkouts, Patch, Target, git},
+    gitops::{self, Checkouts, Patch, Target, repository::git},
     yaml,
 };
 

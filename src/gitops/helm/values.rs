@@ -12,9 +12,9 @@ use crate::{
         json::{items, text},
     },
     gitops::{
-        draft::{Draft, prefix},
         error::SourceError,
-        place::Place,
+        repository::draft::{Draft, prefix},
+        source::place::Place,
     },
     yaml,
 };

@@ -2,7 +2,7 @@
 
 use std::{path::Path, process::Command};
 
-use super::tool;
+use super::source::tool;
 
 /// The reason why Helm gave no output.
 #[derive(Debug, thiserror::Error)]

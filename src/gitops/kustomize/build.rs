@@ -15,13 +15,15 @@ use crate::{
         json::{items, name, text},
     },
     gitops::{
-        defects::{Defect, syntax_error_in},
-        draft::Draft,
         error::SourceError,
         helm::Chart,
-        rendering::Build,
-        target::kind,
-        traced::{LayerEffect, Traced},
+        repository::draft::Draft,
+        source::{
+            defects::{Defect, syntax_error_in},
+            rendering::Build,
+            target::kind,
+            traced::{LayerEffect, Traced},
+        },
     },
 };
 

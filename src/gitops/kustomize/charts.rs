@@ -6,13 +6,15 @@ use super::file::Kustomization;
 use crate::{
     domain::json::name,
     gitops::{
-        draft::Draft,
         error::SourceError,
         helm::Chart,
-        place::Place,
-        source::Source,
-        target::kind,
-        traced::{LayerEffect, Traced},
+        repository::draft::Draft,
+        source::{
+            Source,
+            place::Place,
+            target::kind,
+            traced::{LayerEffect, Traced},
+        },
     },
 };
 

@@ -8,9 +8,9 @@ use super::{
 use crate::{
     domain::{edit::FieldPath, json::text},
     gitops::{
-        draft::Draft,
         error::SourceError,
-        traced::{Traced, read_objects},
+        repository::draft::Draft,
+        source::traced::{Traced, read_objects},
     },
 };
 

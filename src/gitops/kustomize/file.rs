@@ -8,11 +8,9 @@ use crate::{
         json::{items, text},
     },
     gitops::{
-        draft::{Draft, child, file_name},
         error::SourceError,
-        image::entry_of_override,
-        place::Place,
-        target::kind,
+        repository::draft::{Draft, child, file_name},
+        source::{image::entry_of_override, place::Place, target::kind},
     },
 };
 

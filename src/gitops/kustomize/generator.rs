@@ -9,11 +9,13 @@ use crate::{
         json::{items, text},
     },
     gitops::{
-        draft::{Draft, file_name},
         error::SourceError,
-        place::Place,
-        target::kind,
-        traced::{Holder, LayerEffect, Traced},
+        repository::draft::{Draft, file_name},
+        source::{
+            place::Place,
+            target::kind,
+            traced::{Holder, LayerEffect, Traced},
+        },
     },
 };
 

@@ -12,13 +12,14 @@ use crate::{
         json::text,
     },
     gitops::{
-        compare::last_key,
-        draft::Draft,
         error::SourceError,
-        image::Image,
-        normalize::by_merge_key,
-        place::Place,
-        traced::{LayerEffect, Traced},
+        patch::{compare::last_key, normalize::by_merge_key},
+        repository::draft::Draft,
+        source::{
+            image::Image,
+            place::Place,
+            traced::{LayerEffect, Traced},
+        },
     },
 };
 

@@ -13,12 +13,10 @@ use crate::{
         redacted,
     },
     gitops::{
-        defects::Defect,
-        draft::{Draft, parent},
         error::SourceError,
         helm::Chart,
-        place::Place,
-        rendering::BuildOption,
+        repository::draft::{Draft, parent},
+        source::{defects::Defect, place::Place, rendering::BuildOption},
     },
 };
 

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::{domain::json::items, gitops::compare::merge_key};
+use crate::{domain::json::items, gitops::patch::compare::merge_key};
 
 /// Merges a patch into `base`, which is the field `key` of `manifest`.
 pub(in crate::gitops) fn merge(manifest: &Value, key: &str, base: &Value, patch: &Value) -> Value {

@@ -11,10 +11,12 @@ use super::{
 use crate::{
     domain::json::text,
     gitops::{
-        draft::{Draft, yaml_error},
         error::SourceError,
-        place::Place,
-        traced::{LayerEffect, Traced},
+        repository::draft::{Draft, yaml_error},
+        source::{
+            place::Place,
+            traced::{LayerEffect, Traced},
+        },
     },
     yaml,
 };

@@ -15,10 +15,11 @@ use crate::{
         json::text,
     },
     gitops::{
-        draft::{Draft, child, file_name, parent},
-        git,
-        place::Place,
-        traced::read_objects,
+        repository::{
+            draft::{Draft, child, file_name, parent},
+            git,
+        },
+        source::{place::Place, traced::read_objects},
     },
     text::similar::is_misspelling,
 };

@@ -9,7 +9,7 @@ use crate::{
         edit::{FieldPath, PathStep},
         json::{name, text},
     },
-    gitops::{target::kind, traced::Traced},
+    gitops::source::{target::kind, traced::Traced},
 };
 
 /// The last keys of a field's path, and the kind that the field names.

@@ -20,11 +20,15 @@ use super::{
 use crate::{
     domain::{edit::FieldPath, json::text},
     gitops::{
-        draft::{Draft, child, file_name, parent},
         error::SourceError,
-        rendering::{Renderer, Rendering},
-        tool,
-        version::FileKind,
+        repository::{
+            draft::{Draft, child, file_name, parent},
+            version::FileKind,
+        },
+        source::{
+            rendering::{Renderer, Rendering},
+            tool,
+        },
     },
 };
 

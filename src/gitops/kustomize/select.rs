@@ -5,7 +5,7 @@ use serde_json::Value;
 
 use crate::{
     domain::json::{name, text},
-    gitops::{
+    gitops::source::{
         target::{group, kind, namespace},
         traced::Traced,
     },

@@ -13,12 +13,14 @@ use crate::{
         json::{items, name, text},
     },
     gitops::{
-        draft::Draft,
         error::SourceError,
-        normalize::by_merge_key,
-        place::Place,
-        target::kind,
-        traced::{LayerEffect, Traced},
+        patch::normalize::by_merge_key,
+        repository::draft::Draft,
+        source::{
+            place::Place,
+            target::kind,
+            traced::{LayerEffect, Traced},
+        },
     },
 };
 

@@ -7,9 +7,11 @@ use super::winner::{deciding_layer, is_shared, pointer};
 use crate::{
     domain::edit::{EditOp, FieldPath},
     gitops::{
-        draft::prefix,
-        place::Place,
-        traced::{Layer, LayerEffect, Traced},
+        repository::draft::prefix,
+        source::{
+            place::Place,
+            traced::{Layer, LayerEffect, Traced},
+        },
     },
 };
 

@@ -5,12 +5,14 @@ use serde_json::Value;
 use crate::{
     domain::json::text,
     gitops::{
-        defects::{Defect, HEADER, defect_in},
-        draft::{Draft, child},
         error::SourceError,
-        rendering::Build,
-        target::{group, kind},
-        traced::{Traced, read_objects},
+        repository::draft::{Draft, child},
+        source::{
+            defects::{Defect, HEADER, defect_in},
+            rendering::Build,
+            target::{group, kind},
+            traced::{Traced, read_objects},
+        },
     },
     yaml,
 };

@@ -10,15 +10,17 @@ use serde_json::Value;
 
 use super::{
     charts::StandIn,
-    draft::Draft,
     error::SourceError,
     helm::Chart,
     kustomize::{self, Inputs},
-    place::Place,
-    rendering::{Build, Renderer, Rendering},
-    source::Source,
-    target::{Identity, Target},
-    traced::{Layer, LayerEffect, Traced, read_objects},
+    repository::draft::Draft,
+    source::{
+        Source,
+        place::Place,
+        rendering::{Build, Renderer, Rendering},
+        target::{Identity, Target},
+        traced::{Layer, LayerEffect, Traced, read_objects},
+    },
 };
 use crate::domain::{
     edit::{FieldEdit, FieldPath},

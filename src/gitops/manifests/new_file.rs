@@ -8,11 +8,13 @@ use crate::{
         json::name,
     },
     gitops::{
-        draft::{Draft, child, line_end, parent},
         error::SourceError,
-        place::Place,
-        target::{kind, namespace},
-        traced::Traced,
+        repository::draft::{Draft, child, line_end, parent},
+        source::{
+            place::Place,
+            target::{kind, namespace},
+            traced::Traced,
+        },
     },
     yaml,
 };

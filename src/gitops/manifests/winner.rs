@@ -5,10 +5,12 @@ use serde_json::Value;
 use crate::{
     domain::edit::{FieldPath, PathStep},
     gitops::{
-        compare::{last_key, merge_key},
-        draft::prefix,
-        place::Place,
-        traced::{Holder, Layer, LayerEffect, Traced},
+        patch::compare::{last_key, merge_key},
+        repository::draft::prefix,
+        source::{
+            place::Place,
+            traced::{Holder, Layer, LayerEffect, Traced},
+        },
     },
 };
 

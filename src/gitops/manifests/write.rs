@@ -10,16 +10,18 @@ use crate::{
         json::{name, text},
     },
     gitops::{
-        compare::{last_key, merge_key},
-        draft::Draft,
         error::SourceError,
         helm::Chart,
-        image::Image,
         kustomize,
-        place::Place,
-        source::Source,
-        target::{Identity, kind, without_hash},
-        traced::Traced,
+        patch::compare::{last_key, merge_key},
+        repository::draft::Draft,
+        source::{
+            Source,
+            image::Image,
+            place::Place,
+            target::{Identity, kind, without_hash},
+            traced::Traced,
+        },
     },
 };
 

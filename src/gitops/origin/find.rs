@@ -11,15 +11,19 @@ use crate::{
         json::{items, name, text},
     },
     gitops::{
-        application::AppSource,
-        checkouts::Checkouts,
-        draft::{Draft, parent},
         error::SourceError,
-        git::GitError,
         kustomize::{self, Inputs},
         manifests::{Manifests, is_manifest_file},
-        target::{Identity, Target, namespace},
-        traced::{Traced, read_objects},
+        repository::{
+            checkouts::Checkouts,
+            draft::{Draft, parent},
+            git::GitError,
+        },
+        source::{
+            application::AppSource,
+            target::{Identity, Target, namespace},
+            traced::{Traced, read_objects},
+        },
     },
 };
 

@@ -5,15 +5,19 @@ use serde_json::Value;
 use crate::{
     domain::json::{name, text},
     gitops::{
-        application::{AppSource, PluginTool},
-        checkouts::Checkouts,
-        draft::{Draft, child},
         error::SourceError,
         helm::{Chart, Opened},
         kustomize,
         manifests::Manifests,
         patch::Location,
-        source::Source,
+        repository::{
+            checkouts::Checkouts,
+            draft::{Draft, child},
+        },
+        source::{
+            Source,
+            application::{AppSource, PluginTool},
+        },
     },
 };
 

@@ -4,7 +4,7 @@ use std::{collections::BTreeSet, fs};
 
 use crate::{
     domain::{Documents, repo_path::split},
-    gitops::{Checkout, version::FileKind},
+    gitops::{Checkout, repository::version::FileKind},
 };
 
 const EXTENSIONS: [&str; 5] = [".pem", ".crt", ".cert", ".cer", ".pub"];

@@ -12,12 +12,14 @@ use crate::{
     domain::{Documents, application_set::parameter_files, repo_path::inside},
     gitops::{
         cache::without_schemas,
-        checkout::Checkout,
-        draft::{child, file_name, parent},
-        git,
         kustomize::is_file as is_kustomization,
-        target::kind,
-        version::FileKind,
+        repository::{
+            checkout::Checkout,
+            draft::{child, file_name, parent},
+            git,
+            version::FileKind,
+        },
+        source::target::kind,
     },
     yaml,
 };

@@ -12,7 +12,7 @@ use crate::{
     },
     gitops::{
         kustomize::{apply_operation, merge},
-        target::kind,
+        source::target::kind,
     },
     yaml,
 };

@@ -12,10 +12,12 @@ use crate::{
         repo_path::{inside, is_within, join, relative},
     },
     gitops::{
-        application::AppSource,
-        draft::{child, parent},
         kustomize::is_file as is_kustomization,
-        target::{group, kind, namespace},
+        repository::draft::{child, parent},
+        source::{
+            application::AppSource,
+            target::{group, kind, namespace},
+        },
     },
 };
 

@@ -5,7 +5,7 @@ use serde_json::Value;
 
 use crate::{
     domain::{Declared, DeclaredApp, json::text},
-    gitops::target::{kind, namespace},
+    gitops::source::target::{kind, namespace},
 };
 
 /// Returns what the Application's project has to allow first, if the checkout declares that project.

@@ -15,14 +15,16 @@ use crate::{
     },
     gitops::{
         Checkout, Checkouts,
-        application::AppSource,
-        draft::Draft,
         error::SourceError,
         kustomize::RENDERERS,
         origin,
-        place::Place,
+        repository::draft::Draft,
         same_repository,
-        target::{kind, namespace},
+        source::{
+            application::AppSource,
+            place::Place,
+            target::{kind, namespace},
+        },
     },
     yaml,
 };

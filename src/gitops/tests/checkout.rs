@@ -3,7 +3,7 @@
 use super::repo::*;
 use crate::{
     domain::edit::EditOp,
-    gitops::{Checkout, GitError, git},
+    gitops::{Checkout, GitError, repository::git},
 };
 
 fn blockers(repo: &Repo, live: &Live) -> String {

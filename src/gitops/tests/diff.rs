@@ -3,7 +3,7 @@
 use serde_json::json;
 
 use super::repo::*;
-use crate::gitops::{Checkouts, SourceError, secret_lines::secret_lines};
+use crate::gitops::{Checkouts, SourceError, patch::secret_lines::secret_lines};
 
 #[test]
 fn git_applies_a_diff_whatever_the_line_ends_and_the_name() {

@@ -8,8 +8,10 @@ use tempfile::TempDir;
 use crate::{
     domain::edit::{EditOp, FieldEdit, Proposal},
     gitops::{
-        Checkouts, Patch, SourceError, Target, build::patch_with, git, locate, rendering::Renderer,
-        target::reference,
+        Checkouts, Patch, SourceError, Target, locate,
+        patch::build::patch_with,
+        repository::git,
+        source::{rendering::Renderer, target::reference},
     },
     yaml,
 };

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use crate::{
     domain::{ObjectRef, Profile, Time, declared::manifest::Rendered, edit::FieldPath},
     insight::{
-        crashes::ran_well,
+        health::crashes::ran_well,
         revisions::{diff, revisions, stored_template},
         symptoms::symptoms,
     },

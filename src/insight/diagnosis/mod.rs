@@ -11,6 +11,7 @@
 
 pub(crate) mod cause_groups;
 pub(crate) mod causes;
+pub(crate) mod certainty;
 pub(crate) mod compare;
 mod conclude;
 mod conclusion;
@@ -25,6 +26,7 @@ mod reads;
 mod review;
 mod rules;
 mod runbook;
+pub(super) mod secret_path;
 mod spec;
 pub(crate) mod trail;
 mod types;

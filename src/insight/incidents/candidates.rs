@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use crate::{
     domain::{Backend, Kind, ObjectRef, Pod, Text, WorkloadKind},
-    insight::node_update,
+    insight::upgrades::node_update,
     inventory::Inventory,
 };
 

@@ -5,9 +5,11 @@ use std::collections::BTreeSet;
 use super::Scan;
 use crate::{
     domain::{Freshness, Kind, ObjectRef, Time, counted},
-    insight::alerts,
-    insight::diagnosis::{Cause, CheckResult, Diagnosis},
-    insight::status::{self, Status},
+    insight::{
+        alerts,
+        diagnosis::{Cause, CheckResult, Diagnosis},
+        health::status::{self, Status},
+    },
     inventory::{Backend, Inventory},
 };
 

@@ -13,8 +13,10 @@ use crate::{
     insight::{
         Level,
         diagnosis::{Cause, Diagnosis, Evidence, causes, confidence, same_unpack},
-        pve_health::{self, HostFault},
-        runs,
+        health::{
+            pve_health::{self, HostFault},
+            runs,
+        },
         symptoms::Symptom,
     },
     inventory::Inventory,

@@ -14,13 +14,14 @@ use crate::{
     insight::{
         Level,
         capacity::Loss,
-        crashes::first_crash,
         diagnosis::{
             Conclusion, Description, Diagnosis, DiagnosisInput, Keep, confidence, is_large,
-            is_shipped,
+            is_shipped, secret_path,
         },
-        pve_health::{HostFault, is_failed_backup},
-        secret_path,
+        health::{
+            crashes::first_crash,
+            pve_health::{HostFault, is_failed_backup},
+        },
         symptoms::{Symptom, symptoms},
     },
 };

@@ -5,7 +5,7 @@ use crate::{
     domain::{Guest, GuestState, HaState, ObjectRef, Profile, PveDetails, PveState, Text, Time},
     insight::{
         Level,
-        pve_health::{self, HostFault},
+        health::pve_health::{self, HostFault},
     },
     inventory::Inventory,
 };

@@ -8,8 +8,10 @@ use crate::{
     domain::{Condition, ConditionStatus, Conditions, Custom, Time},
     insight::{
         Level,
-        renewal::{Lapse, lapse},
-        status::{self, Status},
+        health::{
+            renewal::{Lapse, lapse},
+            status::{self, Status},
+        },
     },
     inventory::Inventory,
 };

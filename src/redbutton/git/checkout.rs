@@ -8,7 +8,7 @@ use std::{
 };
 
 use super::GitChangeError;
-use crate::gitops::{Checkout, FileChange, Patch, git};
+use crate::gitops::{Checkout, FileChange, Patch, repository::git};
 
 /// A commit that was made.
 pub(super) struct Commit {

@@ -1,7 +1,7 @@
 //! Installs the pre-push hook, and tells it which pushes the gate has already checked.
 
 use crate::{
-    gitops::{Checkout, GitError, git},
+    gitops::{Checkout, GitError, repository::git},
     redbutton::ReadOnly,
     text::shell_words,
 };

@@ -9,7 +9,9 @@ use super::{
     GitChangeError,
     hook::{CHECKED_VARIABLE, checked_ref},
 };
-use crate::gitops::{Checkout, GitError, Location, comparison::Branch, git, without_credentials};
+use crate::gitops::{
+    Checkout, GitError, Location, comparison::Branch, repository::git, without_credentials,
+};
 
 /// The time in which the remote must list its branches.
 pub(super) const LIST_TIMEOUT: Duration = Duration::from_secs(20);

@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, fs, path::PathBuf};
 use super::*;
 use crate::{
     domain::{ObjectRef, Time, edit::Proposal},
-    gitops::{FileChange, GitError, Location, Patch, git},
+    gitops::{FileChange, GitError, Location, Patch, repository::git},
     journal::Journal,
     redbutton::{Change, Confirmation, Executor, GateError, Glass, Origin, Outcome, Rules},
 };

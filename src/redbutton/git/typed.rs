@@ -11,7 +11,7 @@ use super::{
 };
 use crate::{
     domain::ObjectRef,
-    gitops::{Checkout, git},
+    gitops::{Checkout, repository::git},
     redbutton::OperationPlan,
 };
 

@@ -4,8 +4,7 @@ use crate::{
     domain::{Kind, ObjectRef},
     insight::{
         alerts::is_alert,
-        certainty::Certainty,
-        diagnosis::{ASK, Cause, Via},
+        diagnosis::{ASK, Cause, Via, certainty::Certainty},
     },
     redbutton::operation::Operation,
     tui::{
@@ -227,7 +226,7 @@ pub(super) fn works(app: &App, act: Act, object: &ObjectRef) -> bool {
         Act::Shell => interactive::applies(app, Purpose::Shell, object),
         Act::Debug => interactive::applies(app, Purpose::Debug, object),
         Act::PortForward => forwards::is_possible(app, object),
-        Act::OpenUrl | Act::CopyUrl => crate::insight::urls::has_urls(&object.kind),
+        Act::OpenUrl | Act::CopyUrl => crate::insight::addresses::urls::has_urls(&object.kind),
         Act::Change if is_alert(object) => true,
         // marking rows is only useful for changing them together
         Act::Change | Act::Mark => can_change(app, object),

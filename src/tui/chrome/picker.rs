@@ -13,7 +13,7 @@ use ratatui::{
 use super::state::{Choice, Picker, PickerKind};
 use crate::{
     domain::{ContainerState, Freshness, Kind, Text, counted, is_dns_label},
-    insight::urls::ServedUrl,
+    insight::addresses::urls::ServedUrl,
     text::{clean, fit_end, fit_name, pad, width},
     tui::{
         app::{App, Screen},

@@ -15,8 +15,7 @@ use super::{
 use crate::{
     domain::ObjectRef,
     insight::{
-        certainty::Certainty,
-        diagnosis::{ASK, Cause, Evidence, Origin, Via},
+        diagnosis::{ASK, Cause, Evidence, Origin, Via, certainty::Certainty},
         timeline::Suspect,
     },
     text::{breaks, clean, fit, fit_end, fit_name, seconds, width, wrap, wrap_within},

@@ -12,7 +12,7 @@ use crate::{
     domain::{Lookup, Node, ObjectRef, Profile, PveNode, PveState},
     insight::{
         capacity::{Level, NodeCapacity, Share},
-        pve_health,
+        health::pve_health,
     },
     inventory::Inventory,
     text::{bytes, seconds},

@@ -11,7 +11,7 @@ use super::{
 };
 use crate::{
     domain::{Object, ObjectRef},
-    insight::{capacity::Level, status::summary},
+    insight::{capacity::Level, health::status::summary},
     inventory::Inventory,
 };
 

@@ -9,12 +9,11 @@ use super::{
 };
 use crate::{
     domain::{CompactSort, Guest, GuestKind, GuestState, ObjectRef, PveNode, PveState, PveStorage},
-    insight::{self, capacity::Level, pve_health},
+    insight::{self, capacity::Level, health::pve_health},
     text::{age, bytes, fit, pad, percent, seconds, width as text_width},
     tui::{
         app::App,
-        kinds::describe_task,
-        kinds::{guest_level, pve_level, storage_fill, used_fraction},
+        kinds::{describe_task, guest_level, pve_level, storage_fill, used_fraction},
         widgets::bar,
     },
 };

@@ -13,10 +13,6 @@ use crate::{
         short_revision,
     },
     gitops::{
-        application::AppSource,
-        checkout::Checkout,
-        checkouts::Checkouts,
-        compare::covers,
         comparison::{
             app_diff::{BuildError, Built},
             branch::Branch,
@@ -26,8 +22,10 @@ use crate::{
             walk::{AppScope, RepoDiff},
         },
         error::SourceError,
-        git, kustomize,
-        rendering::Build,
+        kustomize,
+        patch::compare::covers,
+        repository::{checkout::Checkout, checkouts::Checkouts, git},
+        source::{application::AppSource, rendering::Build},
     },
 };
 

@@ -8,7 +8,7 @@ use similar::{Algorithm, DiffTag, capture_diff_slices};
 
 use crate::{
     domain::{ObjectRef, declared::manifest::object_of},
-    gitops::draft::line_end,
+    gitops::repository::draft::line_end,
     text::indentation,
     yaml,
 };

@@ -7,10 +7,9 @@ use crate::{
         edit::{PathEdit, SourceRepair},
     },
     gitops::{
-        blockers,
         comparison::scratch::Scratch,
         error::SourceError,
-        patch::{Location, Patch},
+        patch::{Location, Patch, blockers},
     },
 };
 

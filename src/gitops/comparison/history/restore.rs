@@ -26,8 +26,8 @@ use crate::{
             tree::{Tree, Version},
         },
         error::SourceError,
-        git,
         patch::Patch,
+        repository::git,
     },
 };
 

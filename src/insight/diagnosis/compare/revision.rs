@@ -6,8 +6,8 @@ use super::{difference::Difference, pod_spec};
 use crate::{
     domain::{Object, ObjectRef, Owner, Pod, PodSpec, Revision, Time, WorkloadKind},
     insight::{
-        crashes::ran_well,
         diagnosis::{engine::context::Context, lookup::workloads},
+        health::crashes::ran_well,
     },
     inventory::Inventory,
 };

@@ -15,7 +15,7 @@ use crate::{
             lookup::{intended, signing_requests},
             rules::{openshift::olm, storage::lvms},
         },
-        node_update,
+        upgrades::node_update,
     },
     inventory::Inventory,
     text::shell_words,

@@ -12,7 +12,7 @@ use crate::{
             logs::{digest::Digest, mentions::Mentions},
         },
         graph::{Indexes, group},
-        status::{self, Status},
+        health::status::{self, Status},
         volumes::released::{former_pvc, released_volumes},
     },
     inventory::{Cached, Inventory},

@@ -8,7 +8,7 @@ use crate::{
     domain::{Backend, Claim, Kind, ObjectRef, Pod, Profile, VolumeSource},
     insight::{
         diagnosis::{DiagnosisInput, Facts},
-        runs,
+        health::runs,
     },
     text::{shell_word, shell_words},
 };

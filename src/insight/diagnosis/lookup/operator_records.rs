@@ -10,7 +10,7 @@ use crate::{
     insight::{
         diagnosis::{engine::context::Context, logs::digest::Entry, lookup::conditions},
         graph::secrets::Operator,
-        status::{self, Status},
+        health::status::{self, Status},
     },
 };
 

@@ -11,7 +11,8 @@ use crate::{
             engine::context::Context,
             lookup::{probe_failures, stopping},
         },
-        node_update, reboot, superseded,
+        health::{reboot, superseded},
+        upgrades::node_update,
         volumes::backup::restores::{self, TransferState},
     },
 };

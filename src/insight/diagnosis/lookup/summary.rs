@@ -4,7 +4,7 @@ use crate::{
     domain::{Conditions, Object, Time, counted},
     insight::{
         diagnosis::{DiagnosisInput, engine::context::span},
-        status,
+        health::status,
     },
 };
 

@@ -23,8 +23,8 @@ use crate::{
                 warnings,
             },
         },
+        health::status::{self, Problem, Status},
         incidents::says_why,
-        status::{self, Problem, Status},
     },
 };
 

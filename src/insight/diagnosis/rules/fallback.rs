@@ -13,7 +13,7 @@ use crate::{
             logs::{csi, retry::Indirect},
             lookup::{conditions, summary},
         },
-        status::{self, Status},
+        health::status::{self, Status},
     },
 };
 

@@ -11,7 +11,7 @@ use crate::{
             rules,
         },
         graph::Relation,
-        status::{self, Problem, Status},
+        health::status::{self, Problem, Status},
     },
 };
 

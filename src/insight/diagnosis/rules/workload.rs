@@ -20,7 +20,7 @@ use crate::{
                 rollout,
             },
         },
-        superseded,
+        health::superseded,
     },
 };
 

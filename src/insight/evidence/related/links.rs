@@ -10,7 +10,7 @@ use crate::{
     insight::{
         diagnosis::DiagnosisInput,
         graph::{Graph, Relation},
-        status,
+        health::status,
     },
 };
 

@@ -13,9 +13,12 @@ use super::{
 use crate::{
     domain::{Conditions, Job, Kind, Node, ObjectRef, Pod, Time, join_truncated, seconds_between},
     insight::{
-        crashes::{Crash, first_crash},
         diagnosis::causes,
-        node_update, reboot,
+        health::{
+            crashes::{Crash, first_crash},
+            reboot,
+        },
+        upgrades::node_update,
     },
     inventory::Inventory,
 };

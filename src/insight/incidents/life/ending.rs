@@ -18,10 +18,13 @@ use crate::{
         alerts::is_alert,
         diagnosis::causes,
         graph::Graph,
+        health::{
+            reboot,
+            status::{self, Status},
+        },
         incidents::shared_scan::SharedScan,
-        node_update, reboot,
-        status::{self, Status},
         timeline::TimedChange,
+        upgrades::node_update,
         volumes::{
             keeping::{bound_pvc, is_kept},
             terminating::is_being_deleted,

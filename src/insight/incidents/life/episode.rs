@@ -8,8 +8,8 @@ use super::{bell::Urgency, snooze::Snooze};
 use crate::{
     domain::{Conditions, Key, Kind, Object, ObjectRef, Time, distinct},
     insight::{
-        crashes::Crash,
         diagnosis::causes,
+        health::crashes::Crash,
         incidents::types::{Incident, Severity, is_known_cause},
         volumes::{
             keeping::is_kept,

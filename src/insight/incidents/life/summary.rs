@@ -8,8 +8,8 @@ use serde::{Deserialize, Serialize};
 use crate::{
     domain::{Conditions, Freshness, Job, Kind, Pod, Text, Time},
     insight::{
-        node_update::CURRENT_CONFIG,
-        reboot,
+        health::reboot,
+        upgrades::node_update::CURRENT_CONFIG,
         volumes::keeping::{BoundVolumes, is_kept},
     },
     inventory::Inventory,

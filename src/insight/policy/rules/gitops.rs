@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use crate::{
     domain::{App, Kind, Meta, SyncStatus},
     insight::{
-        drift::out_of_sync_since,
+        health::drift::out_of_sync_since,
         policy::{
             Finding, Severity, context::PolicyContext, patch::manifest,
             platform::is_created_by_platform,

@@ -6,7 +6,7 @@ use super::{
 };
 use crate::{
     domain::{Fill, Guest, GuestBackup, GuestDetails, GuestState, ObjectRef, PveState, PveTask},
-    insight::{capacity::Level, pve_health},
+    insight::{capacity::Level, health::pve_health},
     text::{age, bytes, seconds},
     tui::{
         detail::{builder::Lines, line::DetailLine},

@@ -11,7 +11,7 @@ use crate::{
         ApiKind, CompactSort, Conditions, Kind, Lookup, Object, ObjectRef, Text, counted,
         is_proxmox_kind,
     },
-    insight::{status, volumes::backup::Backups},
+    insight::{health::status, volumes::backup::Backups},
     inventory::{DetailKey, Inventory},
     runtime::{fetcher::Batch, snapshot::Snapshot},
     sources::kube::KubeReader,

@@ -322,7 +322,7 @@ fn check_stalled(cx: &mut Context<'_>, app: &App, object: &ObjectRef) -> bool {
     if app.sync != SyncStatus::OutOfSync {
         return false;
     }
-    let out_of_sync_since = crate::insight::drift::out_of_sync_since(cx.inventory(), app);
+    let out_of_sync_since = crate::insight::health::drift::out_of_sync_since(cx.inventory(), app);
     let last_sync = app
         .operation
         .as_ref()

@@ -27,7 +27,7 @@ use crate::{
                 warnings,
             },
         },
-        node_update,
+        upgrades::node_update,
         vm_fate::{EvictionStrategy, failed_migrations},
     },
 };

@@ -19,8 +19,8 @@ use crate::{
                 warnings,
             },
         },
-        node_update,
         symptoms::GRACE_SECONDS,
+        upgrades::node_update,
     },
 };
 

@@ -18,7 +18,7 @@ use crate::{
                 scheduling,
             },
         },
-        node_update::{self, REASON},
+        upgrades::node_update::{self, REASON},
     },
 };
 

@@ -12,7 +12,7 @@ use crate::{
             engine::{comparison::Comparison, context::Context, signal::field},
             lookup::{controller_logs, pod_stage},
         },
-        node_update,
+        upgrades::node_update,
     },
 };
 

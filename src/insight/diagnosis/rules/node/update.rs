@@ -10,7 +10,7 @@ use crate::{
                 signal::field,
             },
         },
-        node_update::{self, DESIRED_CONFIG, REASON, STATE},
+        upgrades::node_update::{self, DESIRED_CONFIG, REASON, STATE},
     },
 };
 

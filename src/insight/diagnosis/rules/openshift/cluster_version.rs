@@ -11,7 +11,7 @@ use crate::{
                 findings::{Finding, Mark},
             },
         },
-        status::{self, Status},
+        health::status::{self, Status},
     },
     inventory::Inventory,
 };

@@ -13,25 +13,27 @@ pub(crate) mod throttling;
 
 use crate::{
     domain::{Container, ContainerState, ContainerStatus, Key, Kind, Lookup, Pod, VolumeSource},
-    insight::diagnosis::{
-        causes, confidence,
-        engine::{
-            comparison::Comparison,
-            context::Context,
-            signal::{Signal, field},
+    insight::{
+        diagnosis::{
+            causes, confidence,
+            engine::{
+                comparison::Comparison,
+                context::Context,
+                signal::{Signal, field},
+            },
+            lookup::{
+                pod_stage::{Stage, flaps, is_main, stage},
+                similar,
+            },
+            rules::{
+                fallback, lost_data, node,
+                resolve::{self, call::unlogged},
+                scheduling,
+                storage::{attach, mount, pvc, restore},
+            },
         },
-        lookup::{
-            pod_stage::{Stage, flaps, is_main, stage},
-            similar,
-        },
-        rules::{
-            fallback, lost_data, node,
-            resolve::{self, call::unlogged},
-            scheduling,
-            storage::{attach, mount, pvc, restore},
-        },
+        health::reboot,
     },
-    insight::reboot,
 };
 
 /// Seconds after which a starting pod with no findings and no warnings counts as failing.

@@ -3,7 +3,6 @@
 use crate::{
     domain::{Object, Pod, counted},
     insight::{
-        crashes::Crash,
         diagnosis::{
             causes,
             engine::{
@@ -12,6 +11,7 @@ use crate::{
             },
             lookup::{log_tail, workloads},
         },
+        health::crashes::Crash,
     },
 };
 

@@ -8,17 +8,19 @@ use super::{
 };
 use crate::{
     domain::{Guest, GuestBackup, GuestVolume, PveState, PveTask, counted, join_truncated},
-    insight::diagnosis::{
-        Evidence, causes, confidence,
-        engine::{
-            comparison::Comparison,
-            context::Context,
-            findings::{Finding, Mark, Remark},
-            signal::field,
+    insight::{
+        diagnosis::{
+            Evidence, causes, confidence,
+            engine::{
+                comparison::Comparison,
+                context::Context,
+                findings::{Finding, Mark, Remark},
+                signal::field,
+            },
+            logs::error_text::has_word,
         },
-        logs::error_text::has_word,
+        health::pve_health::{Component, components},
     },
-    insight::pve_health::{Component, components},
 };
 
 /// Maximum number of guests that a title names.
@@ -181,8 +183,10 @@ mod tests {
     use super::{Component, pool_explains};
     use crate::{
         domain::{Backup, Guest, PveState, PveStorage, PveTask},
-        insight::diagnosis::rules::proxmox::guest::tests::{container, diagnosed, first, state},
-        insight::pve_health::HostFault,
+        insight::{
+            diagnosis::rules::proxmox::guest::tests::{container, diagnosed, first, state},
+            health::pve_health::HostFault,
+        },
     };
 
     const DENIED: &str =

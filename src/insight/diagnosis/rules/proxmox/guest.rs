@@ -16,7 +16,7 @@ use crate::{
             },
             rules::proxmox::{backup, down, host, storage, task},
         },
-        pve_health,
+        health::pve_health,
     },
 };
 

@@ -8,7 +8,7 @@ use crate::{
             confidence,
             engine::{comparison::Comparison, context::Context, signal::field},
         },
-        pve_health::{Component, HostFault, components, unread_components},
+        health::pve_health::{Component, HostFault, components, unread_components},
     },
 };
 

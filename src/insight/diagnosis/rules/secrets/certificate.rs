@@ -12,8 +12,10 @@ use crate::{
                 signal::field,
             },
         },
-        renewal::{Lapse, lapse},
-        status::{Problem, Status},
+        health::{
+            renewal::{Lapse, lapse},
+            status::{Problem, Status},
+        },
     },
 };
 

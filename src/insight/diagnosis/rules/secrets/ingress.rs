@@ -6,12 +6,12 @@ use super::{controller, label, users};
 use crate::{
     domain::{Custom, Ingress, Key, Kind, Object, Text, json::text},
     insight::{
+        addresses::urls::covers,
         diagnosis::{
             Evidence, causes, confidence,
             engine::{context::Context, signal::field},
         },
         graph::secrets::{AnnotatedRequest, Operator, Writer},
-        urls::covers,
     },
 };
 

@@ -19,7 +19,7 @@ use crate::{
             rules,
         },
         graph::Relation,
-        status,
+        health::status,
     },
 };
 

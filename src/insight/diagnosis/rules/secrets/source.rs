@@ -18,7 +18,7 @@ use crate::{
             rules::{self, backend, custom_resource},
         },
         graph::secrets::{SourceRef, Writer},
-        status::{self, Status},
+        health::status::{self, Status},
     },
 };
 

@@ -19,7 +19,7 @@ use crate::{
             rules::{custom_resource, warnings::MIN_OCCURRENCES},
         },
         graph::secrets::{Operator, Writer, Writing},
-        status::{self, Problem, Status},
+        health::status::{self, Problem, Status},
     },
 };
 

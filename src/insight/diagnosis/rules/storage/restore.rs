@@ -15,7 +15,7 @@ use crate::{
             lookup::conditions,
             rules,
         },
-        status::{self, Status},
+        health::status::{self, Status},
         volumes::backup::{
             began, phase,
             restores::{self, POD_VOLUME_RESTORE, RESTORE_LABEL, TransferState},
