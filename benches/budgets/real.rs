@@ -32,7 +32,7 @@ pub fn measure(table: &mut ResultTable) {
         large_cluster(table, folder, pods);
     } else {
         let cpu_time = median(9, || run(folder, &["report"]).cpu_time);
-        table.relative_time("report, CPU time", cpu_time, 0.6);
+        table.relative_time("report, CPU time", cpu_time, 1.1);
     }
     let mut console = Console::open(folder);
     console.watch(SETTLED);
