@@ -5,6 +5,7 @@
 //! `managedFields`, only the last writers of a workload's replicas and pod template are kept.
 
 mod argocd;
+mod before_after;
 pub(crate) mod cidr;
 mod command_rule;
 pub(crate) mod declared;
@@ -37,6 +38,7 @@ pub use crate::compat::domain::*;
 pub use argocd::app::*;
 pub use argocd::detail::*;
 pub use argocd::operation::*;
+pub(crate) use before_after::{BeforeAfter, Side};
 pub(crate) use command_rule::CommandRule;
 pub(crate) use declared::{Declared, DeclaredApp, Documents, application_set, repo_path};
 pub use format::*;

@@ -143,7 +143,7 @@ impl Fixer {
         {
             commit.also_broken = self.also_broken(inventory, commit).boxed().await;
             // The way back restores the entry too, and minds the data.
-            trace.paths.take_if(|_| commit.removes_or_adds()[0]);
+            trace.paths.take_if(|_| commit.is_removal());
         }
         trace.into()
     }
@@ -274,7 +274,7 @@ impl Fixer {
         if commit.other_changes().next().is_none() {
             return Vec::new();
         }
-        let earlier = Version::Commit(commit.range[0].clone());
+        let earlier = Version::Commit(commit.range.before.clone());
         let diff = self.in_history(inventory, &commit.app, |history| {
             history.compare(earlier, Version::Commit(history.head.clone()))
         });

@@ -4,7 +4,7 @@
 use super::{FixError, Fixer, application, checks};
 use crate::{
     domain::{
-        Kind, ObjectRef,
+        BeforeAfter, Kind, ObjectRef,
         declared::manifest::{Rendered, is_rendered_as},
         edit::{PatchMethod, Proposal, RevertScope},
         fate::Fate,
@@ -43,15 +43,8 @@ impl Fixer {
             let Some(commit) = history.last_with(&wanted, &fields)? else {
                 return Ok(Err(history.commits()?.1));
             };
-            let range = [commit, history.head.clone()];
-            Ok(Ok((
-                [
-                    history.objects_at(&range[0])?,
-                    history.objects_at(&range[1])?,
-                ]
-                .map(Option::unwrap_or_default),
-                range,
-            )))
+            let range = BeforeAfter::new(commit, history.head.clone());
+            Ok(Ok((history.objects_in(&range)?, range)))
         });
         let (versions, range) = found.await?.map_err(|gap| {
             NoFix::Undecided(format!(
@@ -82,13 +75,15 @@ impl Fixer {
             Ok(match &method {
                 PatchMethod::Revert(revert) => {
                     let versions =
-                        [revert.commits[1].clone(), history.head.clone()].map(|commit| {
-                            history
-                                .objects_at(&commit)
-                                .ok()
-                                .flatten()
-                                .unwrap_or_default()
-                        });
+                        BeforeAfter::new(revert.commits.after.clone(), history.head.clone()).map(
+                            |commit| {
+                                history
+                                    .objects_at(&commit)
+                                    .ok()
+                                    .flatten()
+                                    .unwrap_or_default()
+                            },
+                        );
                     Some((history.restore(revert)?, versions))
                 }
                 PatchMethod::Repair(repair) => Some((history.repair(repair)?, Default::default())),
@@ -104,7 +99,7 @@ impl Fixer {
             app: Some(app.clone()),
             is_edited: false,
         };
-        let (failures, syncs) = checks::of_files(&self.checker(inventory), &mut fix).await?;
+        let (failures, syncs) = checks::check_files(&self.checker(inventory), &mut fix).await?;
         self.add_losses(inventory, &mut fix, &syncs, versions).await;
         let new_fault = |reason| FixError::NewFault {
             fix: fix.proposal.summary.clone(),
@@ -141,7 +136,10 @@ impl Fixer {
         inventory: &Inventory,
         fix: &mut PreparedFix,
         syncs: &Syncs,
-        [at_fault, current]: [Rendered; 2],
+        BeforeAfter {
+            before: at_fault,
+            after: current,
+        }: BeforeAfter<Rendered>,
     ) {
         let affected = || {
             syncs.objects().filter(|change| {
@@ -257,10 +255,10 @@ impl Fixer {
         (fix.patch.checks, fix.patch.notes, fix.patch.failures) =
             (Vec::new(), Vec::new(), fix.invalid_yaml());
         if fix.patch.failures.is_empty() && !fix.proposal.object.is_guest() {
-            match checks::of_files(&self.checker(inventory), &mut fix).await {
+            match checks::check_files(&self.checker(inventory), &mut fix).await {
                 Ok((failures, _)) => fix.patch.failures = failures,
                 Err(err) => fix.patch.checks.push(PatchCheck {
-                    name: checks::OF_PUSH.into(),
+                    name: checks::PUSH_CHECK.into(),
                     ran: false,
                     detail: err.to_string(),
                 }),

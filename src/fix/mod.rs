@@ -229,7 +229,7 @@ impl Fixer {
         let (mut admitted, mut refusal) = (Vec::new(), None);
         for option in options {
             let live = manifests.get(&option.object).unwrap_or_default();
-            match checks::of_proposal(&checker, live, &option).await {
+            match checks::check_proposal(&checker, live, &option).await {
                 Ok(()) => admitted.push(checks::with_losses(inventory, live, option).chosen()),
                 Err(err) => refusal = refusal.or(Some(err)),
             }
@@ -317,7 +317,7 @@ impl Fixer {
             app,
             is_edited: false,
         };
-        checks::of_patch(&self.checker(inventory), &manifest, &mut fix)
+        checks::check_patch(&self.checker(inventory), &manifest, &mut fix)
             .boxed()
             .await?;
         Ok(fix)

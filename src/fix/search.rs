@@ -2,7 +2,7 @@
 
 use crate::{
     domain::{
-        ObjectRef, Time,
+        BeforeAfter, ObjectRef, Time,
         declared::manifest::{Rendered, is_rendered_as},
         edit::FieldPath,
         short_revision,
@@ -95,12 +95,8 @@ pub(super) fn search(
             break;
         }
     }
-    let range = [commit.parent.clone(), commit.id.clone()];
-    let versions = [
-        history.objects_at(&range[0])?,
-        history.objects_at(&range[1])?,
-    ]
-    .map(Option::unwrap_or_default);
+    let range = BeforeAfter::new(commit.parent.clone(), commit.id.clone());
+    let versions = history.objects_in(&range)?;
     let mut blamed = BlamedCommit {
         app: app.clone(),
         id: named.id,
@@ -123,12 +119,12 @@ fn place_of(
     history: &AppHistory,
     wanted: &Wanted,
     link: &Link,
-    range: &[String; 2],
+    range: &BeforeAfter<String>,
 ) -> Result<Option<(String, usize)>, SourceError> {
     Ok(match (wanted, link.fields.first()) {
         (Wanted::Defects(defects), _) => defects.first().and_then(|defect| defect.place.clone()),
         (_, Some((object, path))) => {
-            let [before, after] = range.clone().map(Version::Commit);
+            let BeforeAfter { before, after } = range.clone().map(Version::Commit);
             history.compare(before, after)?.locate(0, object, path)
         }
         (_, None) => None,
@@ -178,24 +174,24 @@ fn link_of(
         (Wanted::Defects(defects), after)
             if defects.iter().all(|defect| defect.field.is_none()) =>
         {
-            let [old, new] = [
+            let options = BeforeAfter::new(
                 history.build_at(&commit.parent)?,
                 history.build_at(&commit.id)?,
-            ]
+            )
             .map(|built| built.as_ref().as_ref().map_or(0, |build| build.needs.len()));
-            (after.is_none() || new > old).then(|| proven(Vec::new()))
+            (after.is_none() || options.after > options.before).then(|| proven(Vec::new()))
         }
         (_, None) => None,
         (Wanted::Defects(defects), Some(after)) => {
             let fields: Vec<_> = defects
                 .iter()
-                .map(|defect| changed_by(defect, [&before, &after]))
+                .map(|defect| changed_by(defect, BeforeAfter::new(&before, &after)))
                 .collect();
             let has_first = fields.first().is_some_and(|first| !first.is_empty());
             has_first.then(|| proven(fields.concat()))
         }
         (Wanted::Source(child, synced), Some(after)) => {
-            let mut paths = differences(child, [&before, &after]);
+            let mut paths = differences(child, BeforeAfter::new(&before, &after));
             paths.retain(|path| matches!(path.key_names()[..], ["spec", "source" | "sources", ..]));
             let has_worked =
                 synced.is_some_and(|at| at.duration_since(deployed).as_secs() > PARENT_DELAY);
@@ -206,17 +202,21 @@ fn link_of(
             })
         }
         (Wanted::Failure(failure, inventory), Some(after)) => failure
-            .removal(inventory, [&before, &after], head)
-            .or_else(|| failure.change([&before, &after], head, deployed)),
+            .removal(inventory, BeforeAfter::new(&before, &after), head)
+            .or_else(|| failure.change(BeforeAfter::new(&before, &after), head, deployed)),
     })
 }
 
 /// Returns the fields in which two versions differ at the place of a defect.
-fn changed_by(defect: &SyncDefect, versions: [&Rendered; 2]) -> Vec<(ObjectRef, FieldPath)> {
+fn changed_by(
+    defect: &SyncDefect,
+    versions: BeforeAfter<&Rendered>,
+) -> Vec<(ObjectRef, FieldPath)> {
     let Some((live, field)) = &defect.field else {
         return Vec::new();
     };
-    let objects = versions[1]
+    let objects = versions
+        .after
         .iter()
         .filter(|(object, _)| is_rendered_as(live, object));
     let changed = objects.flat_map(|(object, manifest)| {

@@ -5,7 +5,7 @@ use serde_json::Value;
 use super::{Checker, report::CheckReport};
 use crate::{
     domain::{
-        ObjectRef,
+        BeforeAfter, ObjectRef, Side,
         declared::manifest::{namespace, object_of},
         distinct,
         edit::FieldPath,
@@ -49,7 +49,11 @@ impl Checker {
     pub(super) async fn apply_build_options(&self, diff: &mut RepoDiff, report: &mut CheckReport) {
         for at in 0..diff.apps.len() {
             let app = &diff.apps[at];
-            let Some([before, Ok(after)]) = &app.builds else {
+            let Some(BeforeAfter {
+                before,
+                after: Ok(after),
+            }) = &app.builds
+            else {
                 continue;
             };
             let is_new = |option: BuildOption| {
@@ -94,7 +98,7 @@ impl Checker {
                     };
                 defect.message = format!("{}, and {reason} {}", defect.message, option.flag());
                 if let Some(builds) = diff.apps[at].builds.as_mut().filter(|_| is_certain) {
-                    builds[1] = Err(BuildError::Fails(defect));
+                    builds.after = Err(BuildError::Fails(defect));
                     break;
                 }
                 report.add(
@@ -111,7 +115,7 @@ impl Checker {
 /// Adds the findings and the gaps of one Application.
 pub(super) fn describe(diff: &RepoDiff, at: usize, report: &mut CheckReport) {
     let app = &diff.apps[at];
-    let Some([before, after]) = &app.builds else {
+    let Some(BeforeAfter { before, after }) = &app.builds else {
         return;
     };
     let (name, mut gap) = (app.name(), None);
@@ -213,7 +217,8 @@ pub(super) fn describe(diff: &RepoDiff, at: usize, report: &mut CheckReport) {
 
 /// Whether the fate of every object that an Application has is known.
 pub(super) fn is_known(app: &AppDiff, sync: &AppSync) -> bool {
-    matches!(&app.builds, Some([_, Ok(after)]) if gap_of(app, after).is_none())
+    app.build(Side::After)
+        .is_some_and(|after| gap_of(app, after).is_none())
         && sync.fates.values().all(|fate| *fate != Fate::Unknown)
 }
 
@@ -241,15 +246,12 @@ fn gap_of(app: &AppDiff, after: &Build) -> Option<String> {
     {
         return None;
     }
-    let unknown = match app.builds.as_ref()? {
-        [Err(_), _] => "none of its last commits builds",
-        [
-            Ok(Build {
-                approximation: Some(reason),
-                ..
-            }),
-            _,
-        ] => reason,
+    let unknown = match &app.builds.as_ref()?.before {
+        Err(_) => "none of its last commits builds",
+        Ok(Build {
+            approximation: Some(reason),
+            ..
+        }) => reason,
         _ if app.begins_to_prune() => "it begins to prune what earlier commits have removed",
         _ => return None,
     };

@@ -3,7 +3,7 @@
 use super::Checker;
 use crate::{
     domain::{
-        Kind, LogBook, Lookup, ObjectRef, Text,
+        BeforeAfter, Kind, LogBook, Lookup, ObjectRef, Text,
         declared::manifest::{kind, namespace},
     },
     insight::{
@@ -71,7 +71,7 @@ fn lay_over(inventory: &mut Inventory, manifests: &[&Value]) {
 
 impl Checker {
     /// Returns the cluster with the manifests from before the change, and with those after it.
-    pub(super) async fn versions(&self, syncs: &Syncs) -> [Inventory; 2] {
+    pub(super) async fn versions(&self, syncs: &Syncs) -> BeforeAfter<Inventory> {
         let mut before = self.with_references(syncs).await;
         // Their controller has yet to follow the new pods and selectors.
         for namespace in namespaces(syncs)
@@ -105,7 +105,7 @@ impl Checker {
             &mut after,
             &Vec::from_iter(others.chain(here.flat_map(|sync| sync.after.values()))),
         );
-        [before, after]
+        BeforeAfter { before, after }
     }
 
     /// Returns the inventory with what the changed objects refer to, and with the grants of SCCs.
@@ -203,7 +203,7 @@ impl Checker {
         object: &ObjectRef,
     ) -> Option<bool> {
         let object = self.inventory.workload_of(object);
-        let [before, after] = self.versions(syncs).await.map(|inventory| {
+        let BeforeAfter { before, after } = self.versions(syncs).await.map(|inventory| {
             let case = DiagnosisInput {
                 inventory: &inventory,
                 logs: &LogBook::new(),
@@ -223,7 +223,7 @@ impl Checker {
     pub(super) fn new_faults(
         &self,
         syncs: &Syncs,
-        [before, after]: &[Inventory; 2],
+        BeforeAfter { before, after }: &BeforeAfter<Inventory>,
     ) -> Vec<preview::Foreseen> {
         let namespaces = namespaces(syncs);
         let foresee = |inventory, runbooks: &Runbooks| {
@@ -268,10 +268,14 @@ impl Checker {
 
     /// Ties each new fault to the change behind it, and adds the objects that wait for a later sync wave
     /// and the broken paths of Secrets.
-    pub(super) fn diagnose(&self, syncs: &Syncs, versions: &[Inventory; 2]) -> Vec<ObjectResult> {
+    pub(super) fn diagnose(
+        &self,
+        syncs: &Syncs,
+        versions: &BeforeAfter<Inventory>,
+    ) -> Vec<ObjectResult> {
         let waiting = syncs
             .changed()
-            .filter_map(|change| references::needs_later_wave(change, syncs, versions.each_ref()));
+            .filter_map(|change| references::needs_later_wave(change, syncs, versions.as_ref()));
         self.new_faults(syncs, versions)
             .iter()
             .filter_map(|found| references::weigh(found, syncs, self.has_cluster))

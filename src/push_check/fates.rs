@@ -11,7 +11,7 @@ use super::{
 };
 use crate::{
     domain::{
-        Lookup, ObjectRef,
+        BeforeAfter, Lookup, ObjectRef, Side,
         declared::manifest::{destination_cluster, kind, object_of},
         fate::{
             Desired, Fate, LeftBecause, ObjectOptions, Role, SyncPolicy, fate_under, is_in_sync,
@@ -77,7 +77,6 @@ impl ObjectEvidence<'_> {
 
     fn in_git(&self, object: &ObjectRef) -> InGit {
         let app = self.app;
-        let is_whole = |side: usize| matches!(&app.builds, Some(builds) if builds[side].as_ref().is_ok_and(|build| build.approximation.is_none()));
         let has_failed = items(&app.old["status"]["conditions"])
             .iter()
             .any(|condition| condition["type"] == "ComparisonError");
@@ -94,7 +93,9 @@ impl ObjectEvidence<'_> {
             (_, Some(_)) => return InGit::Changed,
             (Some(last), None) => self.dropped.contains(object) || app.shows_removal(last),
             // If both versions were rendered whole, Argo CD renders something else than this machine does.
-            (None, None) if is_whole(1) => has_failed || !is_whole(0),
+            (None, None) if app.is_fully_rendered(Side::After) => {
+                has_failed || !app.is_fully_rendered(Side::Before)
+            }
             (None, None) if app.hides_no_change() && !has_failed && !awaits_pruning => {
                 return InGit::Same;
             }
@@ -151,13 +152,8 @@ impl Checker {
             others = diff.other_objects();
             others.retain(|(app, _)| destination_cluster(&diff.apps[*app].new).is_empty());
         }
-        let is_partial = |app: &AppDiff| {
-            app.builds.as_ref().is_some_and(|[_, after]| {
-                !after
-                    .as_ref()
-                    .is_ok_and(|build| build.approximation.is_none())
-            })
-        };
+        let is_partial =
+            |app: &AppDiff| app.builds.is_some() && !app.is_fully_rendered(Side::After);
         Syncs {
             all,
             others: others
@@ -170,7 +166,7 @@ impl Checker {
 
     async fn sync_of(&self, diff: &RepoDiff, at: usize) -> Option<AppSync> {
         let app = &diff.apps[at];
-        let [before, after] = app.builds.as_ref()?;
+        let BeforeAfter { before, after } = app.builds.as_ref()?;
         if app.is_set() {
             return Some(generated_sync(diff, at));
         }

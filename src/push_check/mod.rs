@@ -19,6 +19,7 @@ mod remaining;
 mod repairs;
 mod report;
 mod seals;
+mod served_kind;
 mod server;
 mod summary;
 mod sync;
@@ -30,7 +31,7 @@ use futures::{FutureExt, StreamExt, stream};
 use tokio::sync::OnceCell;
 
 use crate::{
-    domain::edit::FieldPath,
+    domain::{BeforeAfter, edit::FieldPath},
     gitops::{CheckRun, Checkouts, GitError, SourceError, header_defect},
     insight::push::{
         Changed, CheckKind, ObjectResult, Severity, Syncs, capacity, manifests, secrets,
@@ -166,7 +167,7 @@ impl Checker {
         &self,
         it: Changed<'_>,
         syncs: &Syncs,
-        versions: &[Inventory; 2],
+        versions: &BeforeAfter<Inventory>,
     ) -> Vec<ObjectResult> {
         let mut results = self.validate(it, syncs).await;
         let is_invalid = results.iter().any(|result| {
@@ -180,7 +181,7 @@ impl Checker {
             results.extend(secrets::malformed_values(it));
         }
         if it.sync.is_here && !is_invalid {
-            results.extend(self.pods(it, syncs, &versions[1]).await);
+            results.extend(self.pods(it, syncs, &versions.after).await);
             results.extend(capacity::unschedulable(it, &self.inventory, versions));
         }
         results

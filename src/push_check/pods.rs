@@ -3,7 +3,7 @@
 use super::{Checker, server::shortened};
 use crate::{
     domain::{
-        ApiKind, Kind, Lookup, Object,
+        ApiKind, BeforeAfter, Kind, Lookup, Object,
         declared::manifest::{is_custom, kind, namespace, object_of},
     },
     insight::{
@@ -62,11 +62,9 @@ impl Checker {
         // A new workload is compared with a pod that asks for nothing.
         let before = pod_of(it.before)
             .unwrap_or_else(|| json!({"spec": {"serviceAccountName": service_account(&after)}}));
-        let (pods, mut trials, mut results) = (
-            [&before, &after],
-            [before.clone(), after.clone()],
-            Vec::new(),
-        );
+        let pods = BeforeAfter::new(&before, &after);
+        let mut trials = pods.map(Value::clone);
+        let mut results = Vec::new();
         let has_sccs = scc::apply_in(&self.inventory, within)
             || !self.has_cluster && namespace(&it.sync.app) == "openshift-gitops";
         if has_sccs {
@@ -117,7 +115,7 @@ impl Checker {
             ranges.found().unwrap_or_default(),
         );
         let room = judge(CheckKind::Quotas, &quotas, &|quotas| {
-            quota::check(quotas, &ranges, self.with_counts(it).each_ref(), pods)
+            quota::check(quotas, &ranges, self.with_counts(it).as_ref(), pods)
         });
         // Another workload of the same change may make room.
         let is_alone = syncs
@@ -136,8 +134,8 @@ impl Checker {
     }
 
     /// Returns both versions of a workload with the numbers of pods that it has and will have.
-    fn with_counts(&self, it: Changed<'_>) -> [Value; 2] {
-        let mut versions = [it.before.clone(), it.after.clone()];
+    fn with_counts(&self, it: Changed<'_>) -> BeforeAfter<Value> {
+        let mut versions = BeforeAfter::new(it.before.clone(), it.after.clone());
         match self.inventory.object(&it.object()) {
             _ if it.sync.is_live => {}
             Some(Object::Workload(live)) => {
@@ -147,15 +145,19 @@ impl Checker {
                 }) {
                     version["spec"]["replicas"] = live.desired.into();
                 }
-                versions[0]["status"] = json!({"replicas": live.current});
+                versions.before["status"] = json!({"replicas": live.current});
             }
-            _ if it.before.is_null() => versions[0] = json!({"spec": {"replicas": 0}}),
+            _ if it.before.is_null() => versions.before = json!({"spec": {"replicas": 0}}),
             _ => {}
         }
         versions
     }
 
-    async fn create_pod(&self, it: Changed<'_>, [before, after]: [Value; 2]) -> ObjectResult {
+    async fn create_pod(
+        &self,
+        it: Changed<'_>,
+        BeforeAfter { before, after }: BeforeAfter<Value>,
+    ) -> ObjectResult {
         let creation = |after| ManifestChange {
             kind: ApiKind::of(Kind::Pod),
             before: Value::Null,
@@ -192,7 +194,7 @@ impl Checker {
     async fn scc(
         &self,
         it: Changed<'_>,
-        pods: &mut [Value; 2],
+        pods: &mut BeforeAfter<Value>,
         grants: &[&Value],
         future: &Inventory,
     ) -> ObjectResult {
@@ -221,7 +223,8 @@ impl Checker {
             .pods
             .in_namespace(within)
             .for_each(|pod| inventory.put(Object::Pod(pod.clone())));
-        let (sccs, pods) = (Sccs::of(&inventory, within), originals.each_ref());
+        let sccs = Sccs::of(&inventory, within);
+        let pods = originals.as_ref();
         let (outcome, is_certain) = match &reviews[..] {
             [old @ .., Lookup::Found(new)] => {
                 let old = old
@@ -234,19 +237,21 @@ impl Checker {
                 )
             }
             [Lookup::Absent, Lookup::Absent] => {
-                (Admission::failed_before(&sccs.explain(pods[1])), false)
+                (Admission::failed_before(&sccs.explain(pods.after)), false)
             }
-            [.., Lookup::Absent] => (Admission::Refused(sccs.explain(pods[1])), true),
+            [.., Lookup::Absent] => (Admission::Refused(sccs.explain(pods.after)), true),
             _ => match sccs.check(
                 pods,
                 grants,
                 SccRefusal::latest(&self.inventory, &it.object()).unwrap_or_default(),
             ) {
                 // A new pod moves from no SCC to another.
-                Admission::Refused(_) if it.before.is_null() && sccs.admits_as_granted(pods[1]) => {
+                Admission::Refused(_)
+                    if it.before.is_null() && sccs.admits_as_granted(pods.after) =>
+                {
                     (Admission::Passed("an SCC admits the pod".into()), false)
                 }
-                outcome => (outcome, self.has_cluster && sccs.surely_refuses(pods[1])),
+                outcome => (outcome, self.has_cluster && sccs.surely_refuses(pods.after)),
             },
         };
         it.result(CheckKind::Scc, outcome).certain_if(is_certain)

@@ -3,12 +3,12 @@
 use super::Checker;
 use crate::{
     domain::{
-        ApiKind, AppVia, ObjectRef,
-        declared::manifest::{group, hook, ignores_differences, kind, namespace, sync_order},
+        AppVia, ObjectRef,
+        declared::manifest::{group, hook, ignores_differences, kind, namespace},
         distinct,
         edit::FieldPath,
         fate::{Fate, LeftBecause},
-        json::{items, name, text},
+        json::name,
     },
     insight::{
         admission::Admission,
@@ -106,7 +106,8 @@ impl Checker {
                 )
                 .into());
         }
-        let [mut before, mut after] = [it.before.clone(), it.after.clone()];
+        let mut before = it.before.clone();
+        let mut after = it.after.clone();
         // Validation is the same in any namespace, but needs one that exists.
         let is_moved = !it.sync.is_here
             || kind.namespaced
@@ -182,112 +183,6 @@ impl Checker {
                 .at(FieldPath::of(&["metadata", "namespace"]))
                 .causing(causes::NAMESPACE_MISSING, repair),
         )
-    }
-
-    async fn served_kind(
-        &self,
-        it: Changed<'_>,
-        syncs: &Syncs,
-    ) -> Result<ApiKind, Box<ObjectResult>> {
-        let (written, own) = (text(&it.after["apiVersion"]), kind(it.after));
-        let version = written.rsplit('/').next().unwrap_or_default();
-        let skipped = |reason: &str| {
-            Err(it
-                .result(CheckKind::DryRun, Admission::Open(reason.into()))
-                .into())
-        };
-        let is_new = it.before["apiVersion"] != written;
-        let refused = |reason: String, field| {
-            it.refused(CheckKind::DryRun, reason)
-                .certain_if(is_new)
-                .at(FieldPath::of(&[field]))
-        };
-        let definition = syncs.definition_of(it.after);
-        if let Some(crd) = definition {
-            let served: Vec<&str> = items(&crd.after["spec"]["versions"])
-                .iter()
-                .filter(|one| one["served"] == true)
-                .map(|one| text(&one["name"]))
-                .collect();
-            if !served.is_empty() && !served.contains(&version) {
-                return Err(refused(
-                    format!(
-                        "{written} is not served: its CRD has only {}",
-                        served.join(", ")
-                    ),
-                    "apiVersion",
-                )
-                .causing(
-                    causes::API_VERSION_NOT_SERVED,
-                    served.last().map(|last| {
-                        Repair::set(&["apiVersion"], &format!("{}/{last}", group(it.after)))
-                    }),
-                )
-                .into());
-            }
-        }
-        let writer = self.writer().await.map_err(|reason| ObjectResult {
-            is_gap: self.has_server(),
-            ..it.not_checked(CheckKind::DryRun, reason)
-        });
-        let known: Vec<ApiKind> = self
-            .inventory
-            .discovered_kinds()
-            .map(|(kind, _)| kind)
-            .collect();
-        let Some(found) = known
-            .iter()
-            .find(|known| known.kind == own && known.group == group(it.after))
-        else {
-            let is_discovered = self.inventory.lacks_kind(own, group(it.after));
-            return match definition {
-                _ if !is_discovered || it.sync.is_live || !self.has_server() => {
-                    writer?;
-                    let guessed = self.inventory.api_kind(own).unwrap_or_else(|| ApiKind {
-                        namespaced: true,
-                        ..ApiKind::guessed(own, group(it.after))
-                    });
-                    Ok(ApiKind {
-                        version: version.into(),
-                        ..guessed
-                    })
-                }
-                // Argo CD also moves a CRD before the first wave that needs it.
-                Some(_) => skipped("its CRD comes with the change"),
-                None if !it.sync.is_here => skipped("this cluster lacks its kind"),
-                None => match unserved(it, syncs, &known) {
-                    Some((reason, is_certain)) => Err(refused(reason, "kind")
-                        .causing(causes::MISSING_CRD, after_operator(it, syncs))
-                        .certain_if(is_certain)
-                        .into()),
-                    None => skipped("an operator of an earlier wave brings its CRD"),
-                },
-            };
-        };
-        let (writer, wanted) = (
-            writer?,
-            ApiKind {
-                version: version.into(),
-                ..found.clone()
-            },
-        );
-        if definition.is_some_and(|crd| crd.before != crd.after) {
-            return skipped("its CRD changes with it");
-        }
-        if wanted.version != found.version && writer.serves(&wanted).await == Some(false) {
-            let reason = format!(
-                "{written} is not served. The cluster has {own} in {}",
-                found.api_version()
-            );
-            return Err(refused(reason, "apiVersion")
-                .causing(
-                    causes::API_VERSION_NOT_SERVED,
-                    Some(Repair::set(&["apiVersion"], &found.api_version())),
-                )
-                .certain_if(it.sync.is_here && !syncs.is_partial)
-                .into());
-        }
-        Ok(wanted)
     }
 
     /// Whether the object is an Application that only an Argo CD API has.
@@ -397,55 +292,6 @@ impl Checker {
         .is_string()
             || parameters["controller.diff.server.side"] == "true"
     }
-}
-
-/// Explains a kind that the cluster lacks, and says whether the sync is certain to fail.
-fn unserved(it: Changed<'_>, syncs: &Syncs, known: &[ApiKind]) -> Option<(String, bool)> {
-    let (own, written) = (kind(it.after), text(&it.after["apiVersion"]));
-    let operator = syncs
-        .changed()
-        .find(|other| kind(other.after) == "Subscription");
-    let skips_dry_run = it.has_option("SkipDryRunOnMissingResource");
-    if skips_dry_run
-        && operator.is_some_and(|operator| {
-            operator.index != it.index || sync_order(operator.after) <= sync_order(it.after)
-        })
-    {
-        return None;
-    }
-    let advice = match known.iter().find(|known| known.kind.eq_ignore_ascii_case(own)) {
-        Some(other) if operator.is_none() => format!("The cluster has {} in {}", other.kind, other.api_version()),
-        _ if skips_dry_run => "Install its CRD first".into(),
-        _ => "If an operator brings its CRD, give it a later sync wave and SkipDryRunOnMissingResource=true".into(),
-    };
-    let may_come = skips_dry_run
-        || syncs.is_partial
-        || operator.is_some_and(|operator| operator.index != it.index);
-    Some((
-        format!("{own} of {written} is not served, so the sync fails. {advice}"),
-        !may_come,
-    ))
-}
-
-/// Puts an object into the wave after the Subscriptions that come with it.
-fn after_operator(it: Changed<'_>, syncs: &Syncs) -> Option<Repair> {
-    let operators = syncs
-        .changed()
-        .filter(|other| other.index == it.index && kind(other.after) == "Subscription");
-    let wave = operators
-        .map(|other| sync_order(other.after).1 + 1)
-        .max()?
-        .max(sync_order(it.after).1);
-    Some(
-        Repair::wave(wave)
-            .and(Repair::sync_options(
-                it.after,
-                "SkipDryRunOnMissingResource=true",
-            ))
-            .noting(
-                "The sync succeeds only if the operator brings this CRD, which was not checked.",
-            ),
-    )
 }
 
 /// Leaves out the name of the object, with which the server begins.

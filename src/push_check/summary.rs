@@ -7,7 +7,7 @@ use serde::Serialize;
 use super::builds;
 use crate::{
     domain::{
-        counted,
+        Side, counted,
         declared::manifest::{hook, kind},
         fate::{Fate, LeftBecause, Recreation},
         join_truncated,
@@ -79,7 +79,7 @@ pub(super) fn summaries(diff: &RepoDiff, syncs: &Syncs) -> Vec<AppSummary> {
                 let is_new = sync.absent.contains(&object)
                     || change.before.is_null()
                         && !sync.adopted.contains_key(&object)
-                        && matches!(app.builds, Some([Ok(_), _]));
+                        && app.build(Side::Before).is_some();
                 let is_workload = matches!(
                     kind(change.after),
                     "Deployment" | "StatefulSet" | "DaemonSet"

@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::{EditError, FieldEdit, FieldPath};
-use crate::domain::{ObjectRef, Text, distinct, join_truncated};
+use crate::domain::{BeforeAfter, ObjectRef, Text, distinct, join_truncated};
 
 /// What begins the part of a summary that names the losses.
 const DROPS: &str = " (drops ";
@@ -24,6 +24,8 @@ pub(crate) struct Proposal {
     pub new_manifest: Option<Value>,
     /// What the commit alone does not achieve, such as recreating a PVC whose field is immutable.
     pub notes: Vec<String>,
+    /// Whether a note says how the object is recreated, because the edit changes an immutable field.
+    pub explains_recreation: bool,
     pub method: PatchMethod,
     /// The runbook and the object of the cause that it must end.
     pub ends: Option<(Text, ObjectRef)>,
@@ -92,7 +94,7 @@ pub(crate) enum RevertScope {
 pub(crate) struct Revert {
     pub app: ObjectRef,
     /// The commit to return to, and the one that is taken back.
-    pub commits: [String; 2],
+    pub commits: BeforeAfter<String>,
     pub scope: RevertScope,
     /// The fields that the failure is tied to.
     pub blamed: Vec<(ObjectRef, FieldPath)>,
@@ -101,7 +103,11 @@ pub(crate) struct Revert {
 }
 
 impl Revert {
-    pub(crate) const fn new(app: ObjectRef, commits: [String; 2], scope: RevertScope) -> Self {
+    pub(crate) const fn new(
+        app: ObjectRef,
+        commits: BeforeAfter<String>,
+        scope: RevertScope,
+    ) -> Self {
         Self {
             app,
             commits,
@@ -125,6 +131,7 @@ impl Proposal {
             method: PatchMethod::Trace,
             ends: None,
             alternative: None,
+            explains_recreation: false,
             fallbacks: Vec::new(),
             drops: Vec::new(),
             is_chosen: false,

@@ -7,7 +7,7 @@ use serde_json::Value;
 use super::tree::Tree;
 use crate::{
     domain::{
-        ObjectRef,
+        BeforeAfter, ObjectRef, Side,
         declared::manifest::{auto_prune, is_rendered_as, kind, object_of},
         fate::SyncPolicy,
         json::name,
@@ -65,7 +65,7 @@ pub(crate) struct AppDiff {
     pub new: Value,
     pub presence: Presence,
     /// What it last rendered, and what it renders after the change; `None` if the change does not reach it.
-    pub builds: Option<[Built; 2]>,
+    pub builds: Option<BeforeAfter<Built>>,
     /// Whether it failed to build before the change, so that `builds` begins with an earlier commit.
     pub was_broken: bool,
     /// Whether its build fails after the change for a reason that it had before.
@@ -84,7 +84,7 @@ pub(crate) struct AppDiff {
     pub(super) file: String,
     /// The files from which Helm has rendered it, if no Application does.
     pub(super) declared_in: Vec<String>,
-    pub(super) traces: [OnceLock<Vec<Traced>>; 2],
+    pub(super) traces: BeforeAfter<OnceLock<Vec<Traced>>>,
 }
 
 impl AppDiff {
@@ -99,6 +99,33 @@ impl AppDiff {
 
     pub(crate) fn name(&self) -> &str {
         name(self.manifest())
+    }
+
+    /// Returns what it renders on one side of the change, unless that was not built or has failed.
+    pub(crate) fn build(&self, side: Side) -> Option<&Build> {
+        self.builds.as_ref()?.get(side).as_ref().ok()
+    }
+
+    /// Returns what it renders before and after the change, if both have built.
+    pub(crate) fn both_builds(&self) -> Option<BeforeAfter<&Build>> {
+        Some(BeforeAfter::new(
+            self.build(Side::Before)?,
+            self.build(Side::After)?,
+        ))
+    }
+
+    /// Whether all of its sources were rendered on one side of the change.
+    pub(crate) fn is_fully_rendered(&self, side: Side) -> bool {
+        self.build(side)
+            .is_some_and(|build| build.approximation.is_none())
+    }
+
+    /// Returns the error of its build after the change, whether or not that is new.
+    fn failure(&self) -> Option<&Defect> {
+        match &self.builds.as_ref()?.after {
+            Err(BuildError::Fails(defect)) => Some(defect),
+            _ => None,
+        }
     }
 
     pub(crate) fn is_set(&self) -> bool {
@@ -134,7 +161,11 @@ impl AppDiff {
             policies.push(SyncPolicy::deletion(&self.old));
         }
         if !self.new.is_null() {
-            let is_empty = matches!(&self.builds, Some([_, Ok(after)]) if after.objects.is_empty() && after.skipped.is_empty() && after.approximation.is_none());
+            let is_empty = self.build(Side::After).is_some_and(|after| {
+                after.objects.is_empty()
+                    && after.skipped.is_empty()
+                    && after.approximation.is_none()
+            });
             policies.extend(
                 self.versions()
                     .map(|app| SyncPolicy::automatic(app, !is_empty)),
@@ -156,15 +187,16 @@ impl AppDiff {
 
     /// Returns the error that the change causes.
     pub(crate) fn new_failure(&self) -> Option<&Defect> {
-        match self.builds.as_ref()? {
-            [_, Err(BuildError::Fails(defect))] if !self.still_fails => Some(defect),
-            _ => None,
+        if self.still_fails {
+            None
+        } else {
+            self.failure()
         }
     }
 
     /// Whether Argo CD is sure to sync nothing. A plugin may build what its declared tool does not.
     pub(crate) fn cannot_sync(&self) -> bool {
-        matches!(self.builds, Some([_, Err(BuildError::Fails(_))]))
+        self.failure().is_some()
             && AppSource::all(&self.new)
                 .iter()
                 .all(|source| !source.spec["plugin"].is_object())
@@ -172,19 +204,21 @@ impl AppDiff {
 
     /// Whether the part that was not rendered is the same before and after the change.
     pub(crate) fn hides_no_change(&self) -> bool {
-        matches!(&self.builds, Some([Ok(before), Ok(after)]) if after.hides_the_same_as(before))
+        self.both_builds()
+            .is_some_and(|builds| builds.after.hides_the_same_as(builds.before))
             && !self.has_unknown_change
     }
 
     /// Whether the last build has an object.
     pub(crate) fn had_rendered(&self, object: &ObjectRef) -> bool {
         let is_it = |manifest| is_rendered_as(object, &object_of(manifest));
-        matches!(&self.builds, Some([Ok(before), _]) if before.objects.iter().any(is_it))
+        self.build(Side::Before)
+            .is_some_and(|before| before.objects.iter().any(is_it))
     }
 
     /// Whether an object that was rendered before, and is not now, has left Git.
     pub(crate) fn shows_removal(&self, manifest: &Value) -> bool {
-        let Some([Ok(before), Ok(after)]) = &self.builds else {
+        let Some(BeforeAfter { before, after }) = self.both_builds() else {
             return false;
         };
         let object = object_of(manifest);

@@ -9,6 +9,7 @@ use super::{
 };
 use crate::{
     domain::{
+        Side,
         declared::manifest::{is_application, kind, namespace},
         edit::{EditOp, FieldEdit, FieldPath},
         fate::{Desired, ObjectOptions, fate_under},
@@ -31,6 +32,14 @@ enum ChildChange {
 }
 
 impl ChildChange {
+    /// Returns the manifest that the parent rendered before the change, or null.
+    const fn old(&self) -> &Value {
+        match self {
+            Self::Applies { old, .. } | Self::Drops { old, .. } => old,
+        }
+    }
+
+    /// Returns the latest manifest.
     const fn manifest(&self) -> &Value {
         match self {
             Self::Applies { new: manifest, .. } | Self::Drops { old: manifest, .. } => manifest,
@@ -56,10 +65,12 @@ fn is_behind(parent: &Value, child: &Value) -> bool {
 }
 
 fn changes(parent: &AppDiff) -> Vec<ChildChange> {
-    let Some([before, Ok(after)]) = &parent.builds else {
+    let Some(after) = parent.build(Side::After) else {
         return Vec::new();
     };
-    let before = before.as_ref().map_or(&[][..], |build| &build.objects);
+    let before = parent
+        .build(Side::Before)
+        .map_or(&[][..], |build| &build.objects);
     let policies = parent.policies();
     let mut changes = Vec::new();
     for old in applications(before) {
@@ -138,6 +149,35 @@ fn differences(path: &FieldPath, old: &Value, new: &Value, edits: &mut Vec<Field
     }
 }
 
+impl AppDiff {
+    /// Makes it the child of the Application at `parent`, which rendered it as `old` before the change.
+    fn attach_to(&mut self, parent: usize, presence: Presence, old: &Value) {
+        // The cluster's manifest is the best evidence of what runs, and the parent's is the next best.
+        // An Application that no parent led to did not run, even if its file was there.
+        let parent_knows_best = !old.is_null() || self.presence == Presence::Unlisted;
+        if presence != Presence::Live && parent_knows_best {
+            self.old = old.clone();
+        }
+        self.parent = Some(parent);
+        self.presence = presence;
+    }
+
+    /// Takes over the change from `old` to `new`, which are its manifests as its parent renders them.
+    fn apply(&mut self, old: &Value, new: &Value) {
+        let is_partly_known = doubt(new).is_some() && !self.old.is_null();
+        self.has_unknown_change = is_partly_known && old[UNEXPANDED] != new[UNEXPANDED];
+        self.new = if is_partly_known && self.presence == Presence::Live {
+            // The live manifest has the values that could not be expanded here.
+            changed_live(&self.old, old, new).unwrap_or_else(|| new.clone())
+        } else {
+            new.clone()
+        };
+        if let Some(status) = self.old.get("status") {
+            self.new["status"] = status.clone();
+        }
+    }
+}
+
 impl RepoDiff {
     /// Returns the positions of the Applications that have to be rendered again.
     pub(super) fn update_children(&mut self, parent: usize) -> Vec<usize> {
@@ -185,9 +225,7 @@ impl RepoDiff {
                 return found;
             }
         }
-        let old = match change {
-            ChildChange::Applies { old, .. } | ChildChange::Drops { old, .. } => old,
-        };
+        let old = change.old();
         // The overlays of several clusters may use one name.
         let best = alike
             .filter(|(_, app)| {
@@ -211,54 +249,38 @@ impl RepoDiff {
         }
     }
 
-    fn update_child(&mut self, parent: usize, at: usize, change: &ChildChange) {
+    /// Passes the change of a parent on to one of its Applications. Both are positions in `apps`.
+    fn update_child(&mut self, parent: usize, child: usize, change: &ChildChange) {
         let presence = self.apps[parent].presence;
-        let is_still_rendered = self.is_rendered(change.manifest());
-        let child = &mut self.apps[at];
-        let (ChildChange::Applies { old, .. } | ChildChange::Drops { old, .. }) = change;
-        if presence != Presence::Live && (!old.is_null() || child.presence == Presence::Unlisted) {
-            child.old = old.clone();
-        }
-        child.parent = Some(parent);
-        child.presence = presence;
+        self.apps[child].attach_to(parent, presence, change.old());
         match change {
-            ChildChange::Applies { old, new } => {
-                let is_unexpanded = doubt(new).is_some() && !child.old.is_null();
-                let exact = if is_unexpanded && presence == Presence::Live {
-                    changed_live(&child.old, old, new)
-                } else {
-                    None
-                };
-                child.has_unknown_change = is_unexpanded && old[UNEXPANDED] != new[UNEXPANDED];
-                child.new = exact.unwrap_or_else(|| new.clone());
-                if let Some(status) = child.old.get("status") {
-                    child.new["status"] = status.clone();
-                }
-            }
-            ChildChange::Drops { is_deleted, .. } => {
-                child.is_deleted = *is_deleted;
-                // One that is left behind goes on syncing.
-                let goes_on = !is_deleted
-                    && AppSource::directories(&child.old)
-                        .iter()
-                        .all(|dir| self.trees[1].has_directory(dir));
-                if !is_still_rendered {
-                    child.new = if goes_on {
-                        child.old.clone()
-                    } else {
-                        Value::Null
-                    };
-                }
-            }
+            ChildChange::Applies { old, new } => self.apps[child].apply(old, new),
+            ChildChange::Drops { old, is_deleted } => self.drop_child(child, old, *is_deleted),
         }
+    }
+
+    /// Records that a parent has stopped rendering `manifest`, or deletes its Application.
+    fn drop_child(&mut self, child: usize, manifest: &Value, is_deleted: bool) {
+        self.apps[child].is_deleted = is_deleted;
+        if self.is_rendered(manifest) {
+            // It has moved to another parent, or its own creates it again.
+            return;
+        }
+        let child = &mut self.apps[child];
+        let has_sources = AppSource::directories(&child.old)
+            .iter()
+            .all(|dir| self.trees.after.has_directory(dir));
+        // An Application that is left behind goes on syncing.
+        child.new = if !is_deleted && has_sources {
+            child.old.clone()
+        } else {
+            Value::Null
+        };
     }
 
     /// Whether any Application renders an object after the change.
     fn is_rendered(&self, object: &Value) -> bool {
-        let builds = self
-            .apps
-            .iter()
-            .filter_map(|app| app.builds.as_ref()?[1].as_ref().ok());
+        let builds = self.apps.iter().filter_map(|app| app.build(Side::After));
         builds
             .flat_map(|build| &build.objects)
             .any(|other| is_same_object(object, other))

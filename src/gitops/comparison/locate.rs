@@ -7,7 +7,7 @@ use super::{
 };
 use crate::{
     domain::{
-        ObjectRef,
+        BeforeAfter, ObjectRef, Side,
         declared::{
             manifest::{kind, namespace, object_of},
             repo_path::is_within,
@@ -48,7 +48,7 @@ impl RepoDiff {
                 .find(|pvc| object_of(&pvc.manifest) == *object)?;
             Some((pvc.file.clone(), pvc.line))
         };
-        [1, 0]
+        [Side::After, Side::Before]
             .into_iter()
             .find_map(|side| self.locate_in(diff, side, object, path))
             .or_else(dropped)
@@ -98,21 +98,21 @@ impl RepoDiff {
     }
 
     fn inputs(&self, app: &AppDiff) -> Vec<String> {
-        self.renderer(&self.trees[1]).inputs(app.manifest())
+        self.renderer(&self.trees.after).inputs(app.manifest())
     }
 
     fn locate_in(
         &self,
         app: &AppDiff,
-        side: usize,
+        side: Side,
         object: &ObjectRef,
         path: &FieldPath,
     ) -> Option<(String, usize)> {
         let tree = match &app.earlier {
-            Some(earlier) if side == 0 => earlier,
-            _ => &self.trees[side],
+            Some(earlier) if side == Side::Before => earlier,
+            _ => self.trees.get(side),
         };
-        let build = app.builds.as_ref()?[side].as_ref().ok()?;
+        let build = app.build(side)?;
         let wanted = &object.key;
         let is_it = |kind: &str, name: &str| {
             object.kind.split('.').next() == Some(kind)
@@ -139,8 +139,9 @@ impl RepoDiff {
                 line_in_template(&tree.read(file), manifest, path),
             ));
         }
-        let all: &Vec<Traced> = app.traces[side].get_or_init(|| {
-            let (renderer, app) = (self.renderer(tree), [&app.old, &app.new][side]);
+        let all: &Vec<Traced> = app.traces.get(side).get_or_init(|| {
+            let renderer = self.renderer(tree);
+            let app = *BeforeAfter::new(&app.old, &app.new).get(side);
             let sources = AppSource::all(app)
                 .into_iter()
                 .filter(|source| !source.is_reference_only());
@@ -164,12 +165,14 @@ impl RepoDiff {
     pub(crate) fn untracked_input(&self, app: &AppDiff) -> Option<String> {
         self.inputs(app)
             .into_iter()
-            .find(|path| !self.trees[1].has(path) && self.revisions.root.join(path).exists())
+            .find(|path| !self.trees.after.has(path) && self.revisions.root.join(path).exists())
     }
 
     /// Returns the new manifests beside a kustomization of an Application that no kustomization lists.
     pub(crate) fn unlisted_files(&self, app: &AppDiff) -> Vec<&String> {
-        let ([base, head], inputs) = (&self.trees, self.inputs(app));
+        let base = &self.trees.before;
+        let head = &self.trees.after;
+        let inputs = self.inputs(app);
         let is_beside = |file: &str| {
             inputs
                 .iter()
@@ -190,7 +193,7 @@ impl RepoDiff {
             source.chart().is_none()
                 && !matches!(source.path(), "" | "." | "./")
                 && !self.revisions.branch.is_in(&source.repository())
-                && self.trees[1].has_directory(source.path())
+                && self.trees.after.has_directory(source.path())
         };
         AppSource::all(app)
             .into_iter()
@@ -200,7 +203,7 @@ impl RepoDiff {
 
     /// Whether a file sets a build option for Argo CD. With `is_new`, only the changed files count.
     pub(crate) fn sets_option(&self, option: BuildOption, is_new: bool) -> bool {
-        let head = &self.trees[1];
+        let head = &self.trees.after;
         let mut files = head.search(&["buildOptions", "BuildOptions", "buildoptions"]);
         files.retain(|file| !is_new || self.changed.contains(file));
         files.iter().any(|file| option.is_in(&head.read(file)))
@@ -208,8 +211,10 @@ impl RepoDiff {
 
     /// Whether a kustomization needed a build option before the change.
     pub(crate) fn used_option(&self, option: BuildOption) -> bool {
-        let draft = self.trees[0].draft();
-        let mut files = self.trees[0]
+        let draft = self.trees.before.draft();
+        let mut files = self
+            .trees
+            .before
             .files()
             .iter()
             .filter(|file| kustomize::is_file(file));
@@ -224,7 +229,7 @@ impl RepoDiff {
 
     /// Returns a line of a file after the change.
     pub(crate) fn line_at(&self, (file, line): &(String, usize)) -> String {
-        let text = self.trees[1].read(file);
+        let text = self.trees.after.read(file);
         text.lines()
             .nth(line.saturating_sub(1))
             .unwrap_or_default()
@@ -244,7 +249,7 @@ impl RepoDiff {
                 .filter(|(_, app)| is_other(app))
         };
         let inputs: BTreeSet<String> = others().flat_map(|(_, app)| self.inputs(app)).collect();
-        let all = self.trees[1].declared_in(&|file| inputs.contains(file));
+        let all = self.trees.after.declared_in(&|file| inputs.contains(file));
         let mut objects = Vec::new();
         for (index, app) in others() {
             let dirs = AppSource::directories(&app.new);

@@ -14,6 +14,7 @@ use super::{
 };
 use crate::{
     domain::{
+        BeforeAfter, Side,
         declared::manifest::{destination_namespace, kind},
         fate::SYNC_OPTIONS,
         json::{items, name},
@@ -29,10 +30,15 @@ use crate::{
 const MAX_EARLIER: usize = 10;
 const PVC: &str = "PersistentVolumeClaim";
 
-fn unrendered(reason: String, side: usize) -> Built {
+fn unrendered(reason: String, side: Side) -> Built {
     let mut build = Build::default();
     build.add_unrendered(reason, side);
     Ok(build)
+}
+
+/// Returns two builds that were not rendered, and that may differ.
+fn both_unrendered(reason: &str) -> BeforeAfter<Built> {
+    BeforeAfter::new(Side::Before, Side::After).map(|side| unrendered(reason.into(), side))
 }
 
 fn has_comparison_error(app: &Value) -> bool {
@@ -44,15 +50,14 @@ fn has_comparison_error(app: &Value) -> bool {
 impl RepoDiff {
     /// Returns an Application with its builds.
     pub(super) fn rendered(&self, app: &AppDiff) -> AppDiff {
-        let [base, head] = &self.trees;
         let mut app = AppDiff {
             was_broken: false,
             still_fails: false,
             earlier: None,
             ..app.clone()
         };
-        let mut before = self.renderer(base).build_parts(&app.old);
-        let mut after = self.renderer(head).build_parts(&app.new);
+        let mut before = self.renderer(&self.trees.before).build_parts(&app.old);
+        let mut after = self.renderer(&self.trees.after).build_parts(&app.new);
         match (&before, &after) {
             // Then the error is that of a local tool.
             (Err(BuildError::Fails(old)), Err(BuildError::Fails(new)))
@@ -64,7 +69,9 @@ impl RepoDiff {
                         defect.message
                     )
                 };
-                [before, after] = [unrendered(reason(old), 0), unrendered(reason(new), 1)];
+                let reasons = BeforeAfter::new(old, new).map(reason);
+                before = unrendered(reasons.before, Side::Before);
+                after = unrendered(reasons.after, Side::After);
             }
             (Err(BuildError::Fails(old)), Err(BuildError::Fails(new))) => {
                 app.still_fails = self.was_there(old, new)
@@ -83,7 +90,7 @@ impl RepoDiff {
             Ok(after) if after.approximation.is_some() => self.dropped_pvcs(&app, after),
             _ => Vec::new(),
         };
-        app.builds = Some([before, after]);
+        app.builds = Some(BeforeAfter { before, after });
         app
     }
 
@@ -99,7 +106,8 @@ impl RepoDiff {
     /// Whether an error was there before the change, as the first one or behind it.
     fn was_there(&self, old: &Defect, new: &Defect) -> bool {
         let gist = |defect: &Defect| defect.message.replace(char::is_numeric, "");
-        let [base, head] = self.trees.each_ref().map(|tree| tree.read(&new.file));
+        let base = self.trees.before.read(&new.file);
+        let head = self.trees.after.read(&new.file);
         let line = head.lines().nth(new.line.saturating_sub(1));
         gist(old) == gist(new) || line.is_some_and(|line| base.lines().any(|old| old == line))
     }
@@ -111,8 +119,8 @@ impl RepoDiff {
             Version::Commit(base) => base.as_str(),
             Version::Empty | Version::WorkingTree(_) => "HEAD",
         };
-        let mut paths = self.renderer(&self.trees[0]).inputs(&app.old);
-        paths.extend(self.renderer(&self.trees[1]).inputs(&app.new));
+        let mut paths = self.renderer(&self.trees.before).inputs(&app.old);
+        paths.extend(self.renderer(&self.trees.after).inputs(&app.new));
         paths.extend((!app.file.is_empty()).then(|| app.file.clone()));
         let mut args = [
             "log",
@@ -140,8 +148,8 @@ impl RepoDiff {
                     .map(|object| object.value)
                     .find(|object| kind(object) == "Application" && name(object) == app.name())
             };
-            let is_as_written =
-                written(&self.trees[0]).is_some_and(|manifest| manifest["spec"] == app.old["spec"]);
+            let is_as_written = written(&self.trees.before)
+                .is_some_and(|manifest| manifest["spec"] == app.old["spec"]);
             let manifest = if is_as_written {
                 written(&tree)?
             } else {
@@ -174,7 +182,10 @@ impl RepoDiff {
             .iter()
             .flat_map(|source| AppSource::directories(&json!({"spec": {"source": source.spec}})))
             .collect();
-        let [before, remaining] = self.trees.each_ref().map(|tree| {
+        let BeforeAfter {
+            before,
+            after: remaining,
+        } = self.trees.as_ref().map(|tree| {
             let files = self
                 .changed
                 .iter()
@@ -202,18 +213,17 @@ impl RepoDiff {
     /// Adds what the next automatic syncs apply beyond the change: Argo CD may be behind, or not in sync.
     pub(crate) fn add_backlog(&mut self) {
         for at in 0..self.apps.len() {
-            let unknown =
-                |err: SourceError| Some([0, 1].map(|side| unrendered(err.to_string(), side)));
+            let unknown = |err: SourceError| Some(both_unrendered(&err.to_string()));
             if let Some(builds) = self.backlog(&self.apps[at]).unwrap_or_else(unknown) {
                 self.apps[at].builds = Some(builds);
             }
         }
     }
 
-    fn backlog(&self, app: &AppDiff) -> Result<Option<[Built; 2]>, SourceError> {
+    fn backlog(&self, app: &AppDiff) -> Result<Option<BeforeAfter<Built>>, SourceError> {
         if app.is_set() && sets::is_opaque(&app.new) {
             let reason = "the push may change what its generators find";
-            return Ok(Some([0, 1].map(|side| unrendered(reason.into(), side))));
+            return Ok(Some(both_unrendered(reason)));
         }
         let revisions = &self.revisions;
         let followed = AppSource::all(&app.old)
@@ -226,18 +236,18 @@ impl RepoDiff {
             return Ok(None);
         }
         let after = || match &app.builds {
-            Some([_, after]) => after.clone(),
-            None => self.renderer(&self.trees[1]).build_parts(&app.new),
+            Some(builds) => builds.after.clone(),
+            None => self.renderer(&self.trees.after).build_parts(&app.new),
         };
         if !is_commit_id(&synced) {
             // What builds neither there nor here syncs nothing, and the walk has found what else ran last.
             return Ok(match after() {
                 Err(BuildError::Fails(_)) if has_comparison_error(&app.old) => None,
                 Ok(_) if app.builds.is_some() => None,
-                after => Some([
+                after => Some(BeforeAfter::new(
                     Err(BuildError::Unknown("Argo CD has compared no commit".into())),
                     local_failure_as_unknown(app, after),
-                ]),
+                )),
             });
         }
         let compared = Version::Commit(synced);
@@ -250,20 +260,23 @@ impl RepoDiff {
             let before = self
                 .renderer(&Tree::open(&revisions.root, &compared)?)
                 .build_parts(&app.old);
-            return Ok(Some([before, local_failure_as_unknown(app, after())]));
+            return Ok(Some(BeforeAfter::new(
+                before,
+                local_failure_as_unknown(app, after()),
+            )));
         }
         if app.builds.is_some() || app.old["status"]["sync"]["status"] == "Synced" {
             return Ok(None);
         }
         let built = local_failure_as_unknown(app, after());
-        Ok(Some([built.clone(), built]))
+        Ok(Some(BeforeAfter::new(built.clone(), built)))
     }
 }
 
 /// An error that the change does not cause may be that of a local tool.
 fn local_failure_as_unknown(app: &AppDiff, built: Built) -> Built {
     match built {
-        Err(err) if app.new_failure().is_none() => unrendered(err.to_string(), 1),
+        Err(err) if app.new_failure().is_none() => unrendered(err.to_string(), Side::After),
         built => built,
     }
 }

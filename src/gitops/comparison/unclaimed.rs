@@ -12,11 +12,14 @@ use super::{
     tree::Tree,
     walk::RepoDiff,
 };
-use crate::gitops::{
-    kustomize::{self, Inputs},
-    manifests::is_manifest_file,
-    repository::draft::{child, file_name, parent},
-    source::{application::AppSource, defects::Defect},
+use crate::{
+    domain::BeforeAfter,
+    gitops::{
+        kustomize::{self, Inputs},
+        manifests::is_manifest_file,
+        repository::draft::{child, file_name, parent},
+        source::{application::AppSource, defects::Defect},
+    },
 };
 
 /// Returns the kustomizations that read a changed file, each with whether another includes it.
@@ -98,7 +101,7 @@ impl RepoDiff {
         paths.push(app.file.clone());
         let Some(builds) = &app.builds else {
             if app.is_set() && sets::reads(&app.new, &self.revisions.branch) {
-                paths.extend(sets::inputs(&app.new, &self.trees[1]));
+                paths.extend(sets::inputs(&app.new, &self.trees.after));
             }
             return self
                 .changed
@@ -107,7 +110,12 @@ impl RepoDiff {
                 .collect();
         };
         let mut unrendered = Vec::new();
-        for ((tree, manifest), built) in self.trees.iter().zip([&app.old, &app.new]).zip(builds) {
+        for ((tree, manifest), built) in self
+            .trees
+            .iter()
+            .zip([&app.old, &app.new])
+            .zip(builds.iter())
+        {
             let inputs = if app.is_set() {
                 sets::inputs(manifest, tree)
             } else {
@@ -158,7 +166,7 @@ impl RepoDiff {
 
     /// Returns the files that may be meant to declare the Application of an unclaimed file.
     pub(crate) fn mistyped_applications(&self) -> Vec<Defect> {
-        declared::mistyped(&self.trees[1])
+        declared::mistyped(&self.trees.after)
     }
 
     /// Adds the kustomizations that read a changed file, and that no Application is going to build.
@@ -166,7 +174,10 @@ impl RepoDiff {
         if self.changed.iter().all(|file| file.ends_with(".md")) {
             return;
         }
-        let [base, head] = &self.trees;
+        let BeforeAfter {
+            before: base,
+            after: head,
+        } = &self.trees;
         let branch = &self.revisions.branch;
         let followers = self.apps.iter().filter(|app| {
             AppSource::all(&app.new)

@@ -11,7 +11,10 @@ use super::{
     tree::Tree,
 };
 use crate::{
-    domain::fate::{Desired, ObjectOptions, SyncPolicy, fate},
+    domain::{
+        BeforeAfter,
+        fate::{Desired, ObjectOptions, SyncPolicy, fate},
+    },
     gitops::{
         error::SourceError,
         repository::{checkouts::Checkouts, draft::parent},
@@ -39,8 +42,7 @@ pub(crate) struct RepoDiff {
     pub destination: Destination,
     pub apps: Vec<AppDiff>,
     pub(super) changed: Vec<String>,
-    /// Before and after.
-    pub(super) trees: [Tree; 2],
+    pub(super) trees: BeforeAfter<Tree>,
     pub(super) checkouts: Checkouts,
 }
 
@@ -109,7 +111,7 @@ impl RepoDiff {
             changed: revisions
                 .head
                 .changed_since(&revisions.base, &revisions.root)?,
-            trees: [Tree::open(&revisions.root, &revisions.base)?, head],
+            trees: BeforeAfter::new(Tree::open(&revisions.root, &revisions.base)?, head),
             apps: live.into_iter().map(unchanged).collect(),
             revisions,
             destination,
@@ -163,7 +165,10 @@ impl RepoDiff {
 
     /// Adds the Applications of the head, paired with those of the base.
     fn add_declared(&mut self, mut new: Vec<AppDiff>, scope: AppScope) {
-        let [base, head] = &self.trees;
+        let BeforeAfter {
+            before: base,
+            after: head,
+        } = &self.trees;
         let is_only_documentation = self
             .changed
             .iter()
@@ -189,7 +194,7 @@ impl RepoDiff {
     }
 
     pub(super) fn reads(&self, app: &Value, changed: &[String]) -> bool {
-        let inputs = self.renderer(&self.trees[1]).inputs(app);
+        let inputs = self.renderer(&self.trees.after).inputs(app);
         changed.iter().any(|file| is_among(&inputs, file))
     }
 
@@ -202,7 +207,11 @@ impl RepoDiff {
         let rendered = self.rendered(app);
         let generates_the_same = app.is_set()
             && !app.is_deleted
-            && matches!(&rendered.builds, Some([Ok(before), Ok(after)]) if before.objects == after.objects && after.hides_the_same_as(before));
+            && rendered
+                .both_builds()
+                .is_some_and(|BeforeAfter { before, after }| {
+                    before.objects == after.objects && after.hides_the_same_as(before)
+                });
         (!generates_the_same).then_some(rendered)
     }
 }

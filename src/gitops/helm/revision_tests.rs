@@ -5,11 +5,16 @@ use std::fs;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-use crate::gitops::{
-    Build, CacheMode, Checkouts,
-    charts::{ChartCache, Remote},
-    comparison::{AppScope, Branch, BuildError, Built, IfUnfollowed, RepoDiff, Revisions, Version},
-    tests::repo::{Repo, URL, is_installed},
+use crate::{
+    domain::BeforeAfter,
+    gitops::{
+        Build, CacheMode, Checkouts,
+        charts::{ChartCache, Remote},
+        comparison::{
+            AppScope, Branch, BuildError, Built, IfUnfollowed, RepoDiff, Revisions, Version,
+        },
+        tests::repo::{Repo, URL, is_installed},
+    },
 };
 
 const CHARTS: &str = "https://charts.example.com";
@@ -77,7 +82,7 @@ fn cache_with(version: &str) -> TempDir {
 
 impl Layout {
     /// Commits a file on top of the commit to which the Application is synced.
-    fn diff(&self, file: &str, text: &str, cache: Option<&TempDir>) -> Option<[Built; 2]> {
+    fn diff(&self, file: &str, text: &str, cache: Option<&TempDir>) -> Option<BeforeAfter<Built>> {
         let synced = self.repo.git(&["rev-parse", "HEAD"]);
         self.repo.write(file, text);
         let head = self.repo.commit();
@@ -126,7 +131,7 @@ impl Layout {
         .builds
     }
 
-    fn remove_pvc(&self, cache: Option<&TempDir>) -> Option<[Built; 2]> {
+    fn remove_pvc(&self, cache: Option<&TempDir>) -> Option<BeforeAfter<Built>> {
         self.diff("app/values.yaml", self.without_pvc, cache)
     }
 }
@@ -136,14 +141,12 @@ fn a_cached_chart_shows_what_a_commit_removes() {
     let cache = cache_with("1.0.0");
     for layout in layouts("1.0.0") {
         let diff = layout.remove_pvc(Some(&cache));
-        let Some(
-            [
-                Ok(Build {
-                    objects: before, ..
-                }),
-                Ok(Build { objects: after, .. }),
-            ],
-        ) = &diff
+        let Some(BeforeAfter {
+            before: Ok(Build {
+                objects: before, ..
+            }),
+            after: Ok(Build { objects: after, .. }),
+        }) = &diff
         else {
             panic!("{diff:?}");
         };
@@ -166,7 +169,8 @@ fn a_missing_or_unpinned_chart_leaves_the_result_unknown() {
     for (version, expected) in [("1.0.0", "nor in the cache"), ("1.x", "not pinned")] {
         for layout in layouts(version) {
             let diff = layout.remove_pvc(Some(&cache));
-            let is_expected = matches!(&diff, Some([_, Err(BuildError::Unknown(why)) | Ok(Build { approximation: Some(why), .. })]) if why.contains(expected));
+            let after = diff.as_ref().map(|builds| &builds.after);
+            let is_expected = matches!(after, Some(Err(BuildError::Unknown(why)) | Ok(Build { approximation: Some(why), .. })) if why.contains(expected));
             assert!(is_expected, "{diff:?}");
         }
     }

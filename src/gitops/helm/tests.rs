@@ -154,6 +154,7 @@ impl Release {
                 method: crate::domain::edit::PatchMethod::Trace,
                 ends: None,
                 alternative: None,
+                explains_recreation: false,
                 fallbacks: Vec::new(),
                 drops: Vec::new(),
                 is_chosen: false,

@@ -26,7 +26,7 @@ const MAX_LISTED: usize = 4;
 
 /// A field that the source computes from an edited value.
 #[derive(Clone, Debug)]
-pub(super) struct Derived {
+pub(in crate::gitops) struct Derived {
     object: ObjectRef,
     /// Gives the object the field's new value.
     pub edit: FieldEdit,

@@ -236,6 +236,7 @@ impl Live {
             method: crate::domain::edit::PatchMethod::Trace,
             ends: None,
             alternative: None,
+            explains_recreation: false,
             fallbacks: Vec::new(),
             drops: Vec::new(),
             is_chosen: false,

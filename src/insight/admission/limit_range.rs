@@ -8,13 +8,14 @@ use super::{
     validation::requests_above_limits,
 };
 use crate::domain::{
-    Quantity,
+    BeforeAfter, Quantity,
     json::{items, name, printed, text},
 };
 
 /// Judges a change to a pod by the manifests of its namespace's LimitRanges.
-pub(crate) fn check(ranges: &[Value], pods: [&Value; 2]) -> Admission {
-    let [before, after] = pods.map(|pod| violations(ranges, &with_defaults(ranges, pod)));
+pub(crate) fn check(ranges: &[Value], pods: BeforeAfter<&Value>) -> Admission {
+    let BeforeAfter { before, after } =
+        pods.map(|pod| violations(ranges, &with_defaults(ranges, pod)));
     Admission::of_violations(&before, &after, "the pod is within the bounds".into())
 }
 

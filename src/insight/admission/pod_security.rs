@@ -9,7 +9,10 @@ use super::{
     template::containers,
 };
 use crate::{
-    domain::json::{text, texts},
+    domain::{
+        BeforeAfter,
+        json::{text, texts},
+    },
     inventory::Inventory,
 };
 
@@ -50,7 +53,7 @@ const RESTRICTED_VOLUMES: [&str; 9] = [
 pub(crate) fn check(
     inventory: &Inventory,
     namespace: &str,
-    pods: [&Value; 2],
+    pods: BeforeAfter<&Value>,
 ) -> Option<Admission> {
     let Some(found) = inventory.namespaces.find("", namespace) else {
         return Some(Admission::Open(format!(
@@ -65,7 +68,7 @@ pub(crate) fn check(
     let is_restricted = level != "baseline";
     // An SCC fills in the required fields before the level is checked.
     let requires_fields = is_restricted && !scc::apply_in(inventory, namespace);
-    let [before, after] = pods.map(|pod| {
+    let BeforeAfter { before, after } = pods.map(|pod| {
         let forbidden = privileges(pod).into_iter().filter(|privilege| {
             !baseline_allows(privilege) || is_restricted && !restricted_allows(privilege)
         });

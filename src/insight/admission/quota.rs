@@ -9,7 +9,7 @@ use super::{
     template::{containers, pod_of, quantity},
 };
 use crate::domain::{
-    Quantity,
+    BeforeAfter, Quantity,
     json::{items, name, text, texts},
 };
 
@@ -17,28 +17,29 @@ use crate::domain::{
 pub(crate) fn check(
     quotas: &[Value],
     ranges: &[Value],
-    workloads: [&Value; 2],
-    pods: [&Value; 2],
+    workloads: BeforeAfter<&Value>,
+    pods: BeforeAfter<&Value>,
 ) -> Admission {
-    let surges = pods[0] != pods[1] && needs_spare_pod(workloads[1]);
+    let surges = pods.before != pods.after && needs_spare_pod(workloads.after);
     let pods = pods.map(|pod| with_defaults(ranges, pod));
-    let [old_count, new_count] = workloads.map(replicas);
-    let existing = match &workloads[0]["status"] {
-        Value::Object(_) if workloads[0]["spec"]["replicas"].is_number() => workloads[0]["status"]
-            ["replicas"]
-            .as_i64()
-            .unwrap_or_default(),
-        _ => old_count,
+    let counts = workloads.map(replicas);
+    let existing = match &workloads.before["status"] {
+        Value::Object(_) if workloads.before["spec"]["replicas"].is_number() => {
+            workloads.before["status"]["replicas"]
+                .as_i64()
+                .unwrap_or_default()
+        }
+        _ => counts.before,
     };
     let mut verdict = Admission::Passed("there is room for the new pods".into());
-    for quota in quotas.iter().filter(|quota| covers(quota, &pods[1])) {
+    for quota in quotas.iter().filter(|quota| covers(quota, &pods.after)) {
         for (key, hard) in quota["spec"]["hard"].as_object().into_iter().flatten() {
-            let old = if covers(quota, &pods[0]) {
-                usage(&pods[0], key)
+            let old = if covers(quota, &pods.before) {
+                usage(&pods.before, key)
             } else {
                 Quantity::ZERO
             };
-            let new = usage(&pods[1], key);
+            let new = usage(&pods.after, key);
             let used = quantity(&quota["status"]["used"][key]).unwrap_or_default();
             let others = (used - old.times(existing)).max(Quantity::ZERO);
             let room = (quantity(hard).unwrap_or_default() - others).max(Quantity::ZERO);
@@ -47,7 +48,7 @@ pub(crate) fn check(
             } else {
                 Quantity::ZERO
             };
-            let needed = new.times(new_count) + spare;
+            let needed = new.times(counts.after) + spare;
             if needed <= room {
                 continue;
             }
@@ -56,7 +57,7 @@ pub(crate) fn check(
                 "ResourceQuota {} leaves the workload {room} of {key}, and its rollout needs {needed}: raise the quota first",
                 name(quota)
             );
-            if new.times(new_count) > old.times(old_count) {
+            if new.times(counts.after) > old.times(counts.before) {
                 return Admission::Refused(reason);
             }
             verdict = Admission::failed_before(&reason);

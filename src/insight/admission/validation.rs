@@ -4,11 +4,14 @@
 use serde_json::Value;
 
 use super::template::{containers, quantity};
-use crate::domain::json::{items, printed, text, texts};
+use crate::domain::{
+    BeforeAfter,
+    json::{items, printed, text, texts},
+};
 
 /// Returns a rule that the second pod breaks and the first does not.
-pub(crate) fn new_violation(pods: [&Value; 2]) -> Option<String> {
-    let [before, after] = pods.map(violations);
+pub(crate) fn new_violation(pods: BeforeAfter<&Value>) -> Option<String> {
+    let BeforeAfter { before, after } = pods.map(violations);
     after
         .into_iter()
         .find(|violation| !before.contains(violation))

@@ -8,7 +8,7 @@ use serde_json::Value;
 use super::{references::references, worked::Worked};
 use crate::{
     domain::{
-        ObjectRef, Quantity, Time,
+        BeforeAfter, ObjectRef, Quantity, Time,
         declared::manifest::{Rendered, is_rendered_as, object_of},
         distinct,
         edit::{FieldPath, PathStep},
@@ -16,8 +16,7 @@ use crate::{
     },
     insight::{
         diagnosis::{Cause, Diagnosis, Origin, Via, addresses, causes, confidence},
-        graph::secrets::Writer,
-        graph::spec_of,
+        graph::{secrets::Writer, spec_of},
         revisions::diff,
         timeline::timeline,
     },
@@ -69,8 +68,9 @@ pub(crate) fn involved(
 }
 
 /// Returns the fields of an object that differ between two versions.
-pub(crate) fn differences(object: &ObjectRef, versions: [&Rendered; 2]) -> Vec<FieldPath> {
-    let [before, after] = versions.map(|objects| objects.get(object).unwrap_or_default());
+pub(crate) fn differences(object: &ObjectRef, versions: BeforeAfter<&Rendered>) -> Vec<FieldPath> {
+    let BeforeAfter { before, after } =
+        versions.map(|objects| objects.get(object).unwrap_or_default());
     diff::edits(FieldPath::default(), before, after)
         .into_iter()
         .map(|edit| edit.path)
@@ -225,7 +225,7 @@ impl Failure {
     /// Finds the changes to what fails that are still in Git.
     pub(crate) fn change(
         &self,
-        versions: [&Rendered; 2],
+        versions: BeforeAfter<&Rendered>,
         head: &Rendered,
         deployed: Time,
     ) -> Option<Link> {
@@ -236,7 +236,8 @@ impl Failure {
             .began
             .map(|began| began.duration_since(deployed).as_secs());
         let (mut named, mut unnamed) = (Vec::new(), Vec::new());
-        for (object, manifest) in versions[1]
+        for (object, manifest) in versions
+            .after
             .iter()
             .filter(|_| self.cause.fix.via == Via::Git)
         {
@@ -253,10 +254,11 @@ impl Failure {
                 continue;
             }
             for path in differences(object, versions) {
-                let [old, new, current] =
-                    [versions[0], versions[1], head].map(|objects| path.get(objects.get(object)?));
+                let [old, new, current] = [versions.before, versions.after, head]
+                    .map(|objects| path.get(objects.get(object)?));
+                let values = BeforeAfter::new(old, new);
                 if old == current
-                    || self.is_harmless(&path, [old, new])
+                    || self.is_harmless(&path, values)
                     || self.worked.with(object, &path, new)
                 {
                     continue;
@@ -264,8 +266,8 @@ impl Failure {
                 let is_named = match path.0.is_empty() {
                     true => self.came_with(object, deployed),
                     false => {
-                        self.exceeds_quota(object, &path, [old, new])
-                            || self.names_difference(object, &path, [old, new])
+                        self.exceeds_quota(object, &path, values)
+                            || self.names_difference(object, &path, values)
                     }
                 };
                 if is_named {
@@ -313,7 +315,7 @@ impl Failure {
         &self,
         object: &ObjectRef,
         path: &FieldPath,
-        values: [Option<&Value>; 2],
+        values: BeforeAfter<Option<&Value>>,
     ) -> bool {
         let amounts = |value: Option<&Value>| {
             let leaves =
@@ -334,7 +336,10 @@ impl Failure {
                     });
             leaves.reduce(|sum, amount| sum + amount)
         };
-        let [old, new] = values.map(amounts);
+        let BeforeAfter {
+            before: old,
+            after: new,
+        } = values.map(amounts);
         self.cause.id == causes::QUOTA_FORBIDDEN
             && match &*object.kind {
                 "ResourceQuota" => new.is_some_and(|new| old.is_none_or(|old| new < old)),
@@ -343,8 +348,11 @@ impl Failure {
     }
 
     /// Whether a change gives more of what has run out.
-    fn is_harmless(&self, path: &FieldPath, values: [Option<&Value>; 2]) -> bool {
-        let [old, new] = values.map(|value| printed(value?).parse::<Quantity>().ok());
+    fn is_harmless(&self, path: &FieldPath, values: BeforeAfter<Option<&Value>>) -> bool {
+        let BeforeAfter {
+            before: old,
+            after: new,
+        } = values.map(|value| printed(value?).parse::<Quantity>().ok());
         let is_lacking = match path.key_names()[..] {
             [.., "storage"] => {
                 [causes::DISK_FULL, causes::VOLUME_FILLING_UP].contains(&&*self.cause.id)
@@ -363,9 +371,12 @@ impl Failure {
         &self,
         object: &ObjectRef,
         path: &FieldPath,
-        values: [Option<&Value>; 2],
+        values: BeforeAfter<Option<&Value>>,
     ) -> bool {
-        let [old, new] = values.map(|value| {
+        let BeforeAfter {
+            before: old,
+            after: new,
+        } = values.map(|value| {
             let leaves = value.into_iter().flat_map(FieldPath::leaves);
             BTreeSet::from_iter(
                 leaves

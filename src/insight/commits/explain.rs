@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use super::blame::{Link, Strength};
 use crate::{
     domain::{
-        ObjectRef, Time,
+        BeforeAfter, ObjectRef, Side, Time,
         declared::manifest::{Rendered, is_rendered_as},
         distinct,
         edit::{FieldPath, PathEdit},
@@ -60,12 +60,12 @@ pub(crate) struct BlamedCommit {
     /// When it reached the cluster.
     pub deployed: Time,
     /// The commits of the followed branch before and after the change. The second may be a merge.
-    pub range: [String; 2],
+    pub range: BeforeAfter<String>,
     pub link: Link,
     /// The other objects that it changed, and that fail since.
     pub also_broken: Vec<ObjectRef>,
     /// The objects in those commits. Here and below, only those that differ between any of the commits.
-    pub versions: [Rendered; 2],
+    pub versions: BeforeAfter<Rendered>,
     /// The objects in the commit that Argo CD has.
     pub head: Rendered,
     /// The last commit that is known to have worked, if that is older than the one before it.
@@ -88,7 +88,7 @@ pub(crate) struct GitTrace {
     /// The paths that the kustomizations of an Application miss.
     pub paths: Option<(ObjectRef, Vec<PathEdit>)>,
     /// An Application that Argo CD cannot build, with the commit that it last synced and the one that it has.
-    pub last_sync: Option<(ObjectRef, [String; 2])>,
+    pub last_sync: Option<(ObjectRef, BeforeAfter<String>)>,
     pub commit: Option<BlamedCommit>,
     /// Why a commit may have been missed.
     pub gap: Option<String>,
@@ -114,13 +114,19 @@ fn evidence(cause: &Cause, place: Option<&(String, usize)>, quote: &str) -> Evid
 }
 
 impl BlamedCommit {
-    /// Returns whether it only removed, or only added, its objects.
-    pub(crate) fn removes_or_adds(&self) -> [bool; 2] {
-        let [before, after] = self.versions.each_ref().map(|objects| {
-            let mut fields = self.link.fields.iter();
-            fields.all(|(object, _)| !objects.contains_key(object))
-        });
-        [after && !before, before && !after]
+    /// Whether it removed all the objects that it is linked to.
+    pub(crate) fn is_removal(&self) -> bool {
+        self.has_linked_object(Side::Before) && !self.has_linked_object(Side::After)
+    }
+
+    /// Whether it added all the objects that it is linked to.
+    fn is_addition(&self) -> bool {
+        self.has_linked_object(Side::After) && !self.has_linked_object(Side::Before)
+    }
+
+    fn has_linked_object(&self, side: Side) -> bool {
+        let mut fields = self.link.fields.iter();
+        fields.any(|(object, _)| self.versions.get(side).contains_key(object))
     }
 
     pub(crate) fn is_linked_to(&self, live: &ObjectRef) -> bool {
@@ -145,7 +151,7 @@ impl BlamedCommit {
 
     /// Returns the objects that it changed and that Git still has, besides the linked ones.
     pub(crate) fn other_changes(&self) -> impl Iterator<Item = &ObjectRef> {
-        let [before, after] = &self.versions;
+        let BeforeAfter { before, after } = &self.versions;
         before.keys().filter(move |object| {
             let [old, new, current] =
                 [before, after, &self.head].map(|objects| objects.get(*object));
@@ -155,9 +161,7 @@ impl BlamedCommit {
 
     /// Whether a cause is about a Namespace that it removed.
     fn removed_namespace_of(&self, cause: &Cause) -> bool {
-        cause.object.kind == "Namespace"
-            && self.is_linked_to(&cause.object)
-            && self.removes_or_adds()[0]
+        cause.object.kind == "Namespace" && self.is_linked_to(&cause.object) && self.is_removal()
     }
 
     /// Says what to do about a Namespace that it removed, which is not stuck but being pruned.
@@ -195,16 +199,19 @@ impl BlamedCommit {
 
     /// Says what it did, as in `Commit 4be1f07 "Tidy up" removed Service web`.
     pub(crate) fn sentence(&self) -> String {
-        let action = match self.removes_or_adds() {
-            _ if self.link.fields.is_empty() => "broke the build",
-            [true, _] => "removed ",
-            [_, true] => "added ",
-            _ => "changed ",
+        let action = if self.link.fields.is_empty() {
+            "broke the build"
+        } else if self.is_removal() {
+            "removed "
+        } else if self.is_addition() {
+            "added "
+        } else {
+            "changed "
         };
-        let merge = if self.range[1] == self.id {
+        let merge = if self.range.after == self.id {
             String::new()
         } else {
-            format!(", merged in {},", short_revision(&self.range[1]))
+            format!(", merged in {},", short_revision(&self.range.after))
         };
         format!(
             "Commit {} \"{}\"{merge} {action}{}",
@@ -222,7 +229,10 @@ impl BlamedCommit {
             .iter()
             .filter(|(_, path)| !path.0.is_empty())
             .map(|(object, path)| {
-                let [old, new] = self.versions.each_ref().map(|objects| {
+                let BeforeAfter {
+                    before: old,
+                    after: new,
+                } = self.versions.as_ref().map(|objects| {
                     let mut manifest = objects.get(object).cloned().unwrap_or_default();
                     sanitize(&mut manifest);
                     manifest

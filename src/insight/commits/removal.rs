@@ -8,7 +8,7 @@ use super::{
 };
 use crate::{
     domain::{
-        ObjectRef,
+        BeforeAfter, ObjectRef,
         declared::manifest::{Rendered, kind, namespace, object_of},
         edit::FieldPath,
         json::name,
@@ -22,7 +22,7 @@ impl Failure {
     pub(crate) fn removal(
         &self,
         inventory: &Inventory,
-        [before, after]: [&Rendered; 2],
+        BeforeAfter { before, after }: BeforeAfter<&Rendered>,
         head: &Rendered,
     ) -> Option<Link> {
         let mut removed: Vec<(&ObjectRef, &Value)> = before

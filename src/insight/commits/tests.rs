@@ -5,7 +5,8 @@ use serde_json::{Value, json};
 use super::*;
 use crate::{
     domain::{
-        App, Claim, Deployed, Freshness, Key, Kind, Meta, Object, ObjectRef, Time, Volume,
+        App, BeforeAfter, Claim, Deployed, Freshness, Key, Kind, Meta, Object, ObjectRef, Time,
+        Volume,
         declared::manifest::{Rendered, object_of},
         edit::{PatchMethod, Proposal},
     },
@@ -85,7 +86,7 @@ fn strength_for(
 ) -> Option<Strength> {
     let [before, after] = containers.map(|container| rendered(deployment(name, &container)));
     failure
-        .change([&before, &after], &after, at(minute))
+        .change(BeforeAfter::new(&before, &after), &after, at(minute))
         .map(|link| link.strength)
 }
 
@@ -159,9 +160,10 @@ fn take_back(manifests: [Value; 2], live: Vec<Object>) -> Result<Proposal, Strin
     let mut inventory = empty_cluster(at(0));
     inventory.apply(Update::Freshness(Kind::Volume, Freshness::Live(at(0))));
     live.into_iter().for_each(|object| inventory.put(object));
-    let versions = manifests.map(rendered);
+    let [before, after] = manifests.map(rendered);
+    let versions = BeforeAfter { before, after };
     let object = versions.iter().flat_map(Rendered::keys).next().unwrap();
-    let fields = differences(object, versions.each_ref())
+    let fields = differences(object, versions.as_ref())
         .into_iter()
         .map(|path| (object.clone(), path))
         .collect();
@@ -172,7 +174,7 @@ fn take_back(manifests: [Value; 2], live: Vec<Object>) -> Result<Proposal, Strin
         at: at(0),
         deployed: at(0),
         also_broken: Vec::new(),
-        head: versions[1].clone(),
+        head: versions.after.clone(),
         last_good: None,
         range: Default::default(),
         link: Link {

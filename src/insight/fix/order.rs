@@ -32,7 +32,7 @@ pub(crate) fn in_order(
     let is_removal = trace
         .commit
         .as_ref()
-        .is_some_and(|commit| commit.removes_or_adds()[0]);
+        .is_some_and(|commit| commit.is_removal());
     let (first, second) = match (forward, way_back(inventory, trace)) {
         (Err(NoFix::Recovering), _) => return Err(NoFix::Recovering),
         (_, Some(back)) if is_removal => (back?, None),
@@ -80,7 +80,11 @@ fn leaves_some_broken(trace: &GitTrace) -> bool {
 fn only_adapts(trace: &GitTrace, forward: &Proposal) -> bool {
     trace.commit.as_ref().is_some_and(|commit| {
         commit.link.fields.iter().any(|(object, _)| {
-            let versions = commit.versions[0].get(object).zip(commit.head.get(object));
+            let versions = commit
+                .versions
+                .before
+                .get(object)
+                .zip(commit.head.get(object));
             versions.is_some_and(|(before, after)| withdraws(before, after))
         }) && !commit.is_linked_to(&forward.object)
     })

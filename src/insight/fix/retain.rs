@@ -59,6 +59,7 @@ pub(crate) fn for_class(
         "With the reclaim policy Delete, a push that removes or renames a PVC deletes its data.";
     let mut proposal = target.propose(summary, reason.into(), edits)?;
     proposal.notes.extend([REPLACED, SCOPE].map(String::from));
+    proposal.explains_recreation = true;
     Ok(proposal)
 }
 
@@ -99,6 +100,7 @@ fn copy_of(
         method: crate::domain::edit::PatchMethod::Trace,
         ends: None,
         alternative: None,
+        explains_recreation: false,
         fallbacks: Vec::new(),
         drops: Vec::new(),
         is_chosen: false,

@@ -9,7 +9,7 @@ use super::{
 };
 use crate::{
     domain::{
-        Key, Kind, ObjectRef, Quantity, Text,
+        BeforeAfter, Key, Kind, ObjectRef, Quantity, Text,
         declared::manifest::{Rendered, is_rendered_as, without_hash},
         distinct,
         edit::{EditOp, FieldPath, PatchMethod, Proposal, Revert, RevertScope},
@@ -75,22 +75,22 @@ fn with_method(revert: Revert, proposal: Proposal) -> Proposal {
     }
 }
 
-fn for_files(app: &ObjectRef, commits: [String; 2], reason: &str) -> Proposal {
+fn for_files(app: &ObjectRef, commits: BeforeAfter<String>, reason: &str) -> Proposal {
     let summary = format!(
         "Return the files of {} to {}",
         app.key.name,
-        short_revision(&commits[0])
+        short_revision(&commits.before)
     );
     let reason = format!("{reason} All later changes to these files are taken back.");
     let revert = Revert::new(app.clone(), commits, RevertScope::Files);
     with_method(revert, Proposal::new(app.clone(), summary, reason))
 }
 
-fn for_last_sync((app, commits): &(ObjectRef, [String; 2])) -> Proposal {
+fn for_last_sync((app, commits): &(ObjectRef, BeforeAfter<String>)) -> Proposal {
     let reason = format!(
         "Argo CD synced {}, and cannot build {}.",
-        short_revision(&commits[0]),
-        short_revision(&commits[1])
+        short_revision(&commits.before),
+        short_revision(&commits.after)
     );
     for_files(app, commits.clone(), &reason)
 }
@@ -110,7 +110,7 @@ fn for_build(commit: &BlamedCommit) -> Vec<Proposal> {
         );
         let revert = Revert::new(
             commit.app.clone(),
-            [earlier.clone(), commit.range[1].clone()],
+            BeforeAfter::new(earlier.clone(), commit.range.after.clone()),
             RevertScope::Commit,
         );
         with_method(revert, Proposal::new(commit.app.clone(), summary, reason))
@@ -120,7 +120,7 @@ fn for_build(commit: &BlamedCommit) -> Vec<Proposal> {
         commit.range.clone(),
         &format!("{}.", commit.sentence()),
     );
-    [&commit.range[0]]
+    [&commit.range.before]
         .into_iter()
         .chain(synced)
         .map(to)
@@ -134,7 +134,7 @@ fn for_objects(
     commit: &BlamedCommit,
     defects: &[SyncDefect],
 ) -> Vec<Result<Proposal, String>> {
-    let parent = (&commit.range[0], &commit.versions[0]);
+    let parent = (&commit.range.before, &commit.versions.before);
     let last_good = commit
         .last_good
         .as_ref()
@@ -156,7 +156,7 @@ fn for_objects(
     };
     let broken = whole(&mut linked());
     let failing = whole(&mut linked().chain(commit.head.keys().filter(is_defective)));
-    let [before, after] = &commit.versions;
+    let BeforeAfter { before, after } = &commit.versions;
     // A chart may fill a Secret with other values in each build.
     let is_changed = |object: &&ObjectRef| {
         before.get(*object) != after.get(*object)
@@ -186,20 +186,21 @@ fn for_objects(
                 blamed: commit.link.fields.clone(),
                 ..Revert::new(
                     commit.app.clone(),
-                    [(*id).clone(), commit.range[1].clone()],
+                    BeforeAfter::new((*id).clone(), commit.range.after.clone()),
                     RevertScope::Fields(fields.clone()),
                 )
             };
             // The user meant something by a field that never had an effect.
-            let only_added = repairs(defects)
-                .filter(|(object, _)| !regains_field(object, fields, [earlier, &commit.head]));
+            let only_added = repairs(defects).filter(|(object, _)| {
+                !regains_field(object, fields, BeforeAfter::new(earlier, &commit.head))
+            });
             let unknown = only_added.flat_map(|(object, repair)| settings(object, &repair.unknown));
             let proposal = describe(commit, (id, earlier), fields).dropping(unknown.collect());
             proposals.push(with_revert(
                 inventory,
                 proposal,
                 revert,
-                [earlier, &commit.head],
+                BeforeAfter::new(earlier, &commit.head),
             ));
         }
     }
@@ -209,7 +210,10 @@ fn for_objects(
 /// Returns the blamed fields. Of a list that has kept its shape, only the changed values count, so that later items stay.
 fn narrowest_fields(commit: &BlamedCommit) -> Vec<(ObjectRef, FieldPath)> {
     let narrow = |(object, path): &(ObjectRef, FieldPath)| {
-        let [old, new] = commit.versions.each_ref().map(|objects| {
+        let BeforeAfter {
+            before: old,
+            after: new,
+        } = commit.versions.as_ref().map(|objects| {
             let value = objects.get(object).and_then(|manifest| path.get(manifest));
             value.map(FieldPath::leaves).unwrap_or_default()
         });
@@ -233,13 +237,16 @@ fn narrowest_fields(commit: &BlamedCommit) -> Vec<(ObjectRef, FieldPath)> {
 fn regains_field(
     live: &ObjectRef,
     fields: &[(ObjectRef, FieldPath)],
-    versions: [&Rendered; 2],
+    versions: BeforeAfter<&Rendered>,
 ) -> bool {
     let mut own = fields
         .iter()
         .filter(|(object, _)| is_rendered_as(live, object));
     own.any(|(object, path)| {
-        let [earlier, current] = versions.map(|objects| {
+        let BeforeAfter {
+            before: earlier,
+            after: current,
+        } = versions.map(|objects| {
             objects
                 .get(object)
                 .and_then(|manifest| path.get(manifest))
@@ -283,7 +290,7 @@ fn describe(
         reason,
     );
     for (object, _) in fields.iter().filter(|(_, path)| path.0.is_empty()) {
-        if commit.versions[1].get(object) != commit.head.get(object) {
+        if commit.versions.after.get(object) != commit.head.get(object) {
             proposal.notes.push(format!(
                 "Later commits changed {} too, and that is taken back as well.",
                 label(object)
@@ -326,15 +333,15 @@ pub(crate) fn for_undo(
     inventory: &Inventory,
     undo: &Undo,
     earlier: &Value,
-    (app, commits): (ObjectRef, [String; 2]),
-    versions: &[Rendered; 2],
+    (app, commits): (ObjectRef, BeforeAfter<String>),
+    versions: &BeforeAfter<Rendered>,
 ) -> Result<Proposal, NoFix> {
     let generated: Vec<ObjectRef> = references(earlier)
         .into_iter()
         .filter(|it| without_hash(&it.key.name).is_some())
         .collect();
-    let fields = versions[0].keys().flat_map(|object| {
-        differences(object, versions.each_ref())
+    let fields = versions.before.keys().flat_map(|object| {
+        differences(object, versions.as_ref())
             .into_iter()
             .map(|path| (object.clone(), path))
     });
@@ -354,12 +361,12 @@ pub(crate) fn for_undo(
         format!(
             "Revision {} came from commit {}. All other changes since then stay.",
             undo.number,
-            short_revision(&commits[0])
+            short_revision(&commits.before)
         ),
     );
     proposal.notes.push("The data on volumes stays as it is, and so do ConfigMaps and Secrets that are not generated.".into());
     let revert = Revert::new(app, commits, RevertScope::Fields(fields));
-    with_revert(inventory, proposal.chosen(), revert, versions.each_ref()).or_else(undecided)
+    with_revert(inventory, proposal.chosen(), revert, versions.as_ref()).or_else(undecided)
 }
 
 /// Adds a revert and its warnings. The error says why it cannot work.
@@ -367,7 +374,7 @@ fn with_revert(
     inventory: &Inventory,
     mut proposal: Proposal,
     mut revert: Revert,
-    versions: [&Rendered; 2],
+    versions: BeforeAfter<&Rendered>,
 ) -> Result<Proposal, String> {
     let mut changes = Vec::new();
     if let RevertScope::Fields(fields) = &revert.scope {
@@ -378,7 +385,10 @@ fn with_revert(
         }
     }
     for (object, path) in &changes {
-        let [old, new] = versions.map(|objects| path.get(objects.get(object)?));
+        let BeforeAfter {
+            before: old,
+            after: new,
+        } = versions.map(|objects| path.get(objects.get(object)?));
         let (name, is_pvc) = (label(object), object.kind == Kind::Claim.as_str());
         let note = match (&path.key_names()[..], old, new) {
             ([], None, Some(added)) => {

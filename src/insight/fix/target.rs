@@ -153,6 +153,7 @@ impl Target {
             method: crate::domain::edit::PatchMethod::Trace,
             ends: None,
             alternative: None,
+            explains_recreation: is_immutable,
             fallbacks: Vec::new(),
             drops: Vec::new(),
             is_chosen: false,

@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use super::{NoFix, no_fix::undecided};
 use crate::{
-    domain::edit::Proposal,
+    domain::{BeforeAfter, edit::Proposal},
     insight::admission::{template::pod_of, validation::new_violation},
 };
 
@@ -13,7 +13,7 @@ pub(crate) fn check_template(proposal: &Proposal, live: &Value) -> Result<(), No
     // An edit that does not apply is reported when the patch is built.
     let edited = proposal.applied_to(live).unwrap_or_default();
     let pods = pod_of(live).zip(pod_of(&edited));
-    match pods.and_then(|(before, after)| new_violation([&before, &after])) {
+    match pods.and_then(|(before, after)| new_violation(BeforeAfter::new(&before, &after))) {
         Some(violation) => undecided(format!("{violation}: choose another value")),
         None => Ok(()),
     }

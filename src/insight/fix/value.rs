@@ -207,6 +207,7 @@ mod tests {
             method: crate::domain::edit::PatchMethod::Trace,
             ends: None,
             alternative: None,
+            explains_recreation: false,
             fallbacks: Vec::new(),
             drops: Vec::new(),
             is_chosen: false,

@@ -2,7 +2,7 @@
 
 use super::{Changed, CheckKind, ObjectResult};
 use crate::{
-    domain::{Kind, Object, PodSpec, VolumeSource, WorkloadKind},
+    domain::{BeforeAfter, Kind, Object, PodSpec, VolumeSource, WorkloadKind},
     insight::{
         capacity::scheduler::{Scoring, Simulation, Snapshot},
         diagnosis::preview::pod_of,
@@ -18,13 +18,13 @@ const MAX_REPLICAS: i32 = 200;
 pub(crate) fn unschedulable(
     it: Changed<'_>,
     live: &Inventory,
-    versions: &[Inventory; 2],
+    versions: &BeforeAfter<Inventory>,
 ) -> Option<ObjectResult> {
     if live.nodes.is_empty() || live.why_not_read(Kind::Pod, "").is_some() {
         return None;
     }
     let refusal = |version: &Inventory| refusal(live, &version.object(&it.object())?);
-    let reason = refusal(&versions[1]).filter(|_| refusal(&versions[0]).is_none())?;
+    let reason = refusal(&versions.after).filter(|_| refusal(&versions.before).is_none())?;
     Some(it.refused(CheckKind::Capacity, reason).warning())
 }
 

@@ -5,7 +5,7 @@ use serde_json::Value;
 use super::{Changed, CheckKind, ObjectResult, Syncs, label, repair::Repair};
 use crate::{
     domain::{
-        Lookup, Meta, ObjectRef, Quantity, counted,
+        BeforeAfter, Lookup, Meta, ObjectRef, Quantity, counted,
         declared::manifest::{hook, is_custom, kind, namespace, object_of},
         edit::{EditOp, FieldEdit, FieldPath, PathStep},
         join_truncated,
@@ -150,12 +150,12 @@ fn wrong_types(manifest: &Value) -> Vec<(FieldPath, String)> {
 
 /// Applies those of the API server's rules that are known here.
 pub(crate) fn without_server(it: Changed<'_>) -> Option<ObjectResult> {
-    let pods = [it.before, it.after].map(|manifest| {
+    let pods = BeforeAfter::new(it.before, it.after).map(|manifest| {
         pod_of(manifest)
             .filter(|_| !is_custom(manifest))
             .unwrap_or_default()
     });
-    if let Some(reason) = new_violation(pods.each_ref()) {
+    if let Some(reason) = new_violation(pods.as_ref()) {
         return Some(it.refused(CheckKind::Validation, reason));
     }
     if let Some(port) = invalid_port(it.after)

@@ -10,7 +10,7 @@ use super::{
 };
 use crate::{
     domain::{
-        ObjectRef,
+        BeforeAfter, ObjectRef,
         declared::manifest::{is_custom, kind, namespace, object_of, sync_order},
         edit::FieldPath,
         json::{items, name, text},
@@ -148,7 +148,7 @@ pub(crate) fn weigh(found: &Foreseen, syncs: &Syncs, has_cluster: bool) -> Optio
 pub(crate) fn needs_later_wave(
     it: Changed<'_>,
     syncs: &Syncs,
-    [before, after]: [&Inventory; 2],
+    BeforeAfter { before, after }: BeforeAfter<&Inventory>,
 ) -> Option<ObjectResult> {
     let is_awaited = it.sync.is_here
         && !it.sync.is_live

@@ -13,8 +13,8 @@ use super::{
 };
 use crate::{
     domain::{
-        App, AppResource, AppVia, Freshness, Key, Kind, Meta, Object, ObjectRef, Profile, Quantity,
-        SyncStatus, Text, Time,
+        App, AppResource, AppVia, BeforeAfter, Freshness, Key, Kind, Meta, Object, ObjectRef,
+        Profile, Quantity, SyncStatus, Text, Time,
         declared::manifest::{destination_cluster, namespace, object_of},
         distinct,
         fate::{Confirmation, Fate, LeftBecause, ObjectOptions, Role},
@@ -22,10 +22,12 @@ use crate::{
         kind_name,
     },
     gitops::comparison::{AppDiff, Built},
-    insight::push::{AppSync, label},
-    insight::volumes::{
-        keeping::RETAIN,
-        operators::{Transition, destructions, has_destructive_spec, live_fields},
+    insight::{
+        push::{AppSync, label},
+        volumes::{
+            keeping::RETAIN,
+            operators::{Transition, destructions, has_destructive_spec, live_fields},
+        },
     },
     inventory::Inventory,
     redbutton::{
@@ -89,7 +91,7 @@ impl<'a> PushPlanner<'a> {
         sync: &AppSync,
         fixed: Option<&ObjectRef>,
     ) {
-        let Some([before, after]) = builds_to_sync(diff) else {
+        let Some(BeforeAfter { before, after }) = builds_to_sync(diff) else {
             return;
         };
         let doubt = match self.unknowns {
@@ -563,7 +565,7 @@ fn manifest_of<'m>(app: &App, resource: &AppResource, manifests: &'m [Value]) ->
 }
 
 /// Returns the builds of an Application that syncs. The sync of its parent prunes one that is removed.
-fn builds_to_sync(diff: &AppDiff) -> Option<&[Built; 2]> {
+fn builds_to_sync(diff: &AppDiff) -> Option<&BeforeAfter<Built>> {
     let syncs = !diff.new.is_null() && !diff.is_deleted && !diff.cannot_sync();
     if syncs { diff.builds.as_ref() } else { None }
 }
@@ -584,7 +586,7 @@ fn why_unknown(diff: &AppDiff, sync: &AppSync) -> Option<String> {
             )
         })
     };
-    match &diff.builds.as_ref()?[1] {
+    match &diff.builds.as_ref()?.after {
         Ok(build) => build.approximation.clone().or_else(of_object),
         Err(err) => Some(err.to_string()),
     }

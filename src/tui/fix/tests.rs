@@ -99,6 +99,7 @@ fn prepared() -> PreparedFix {
             method: crate::domain::edit::PatchMethod::Trace,
             ends: None,
             alternative: None,
+            explains_recreation: false,
             fallbacks: Vec::new(),
             drops: Vec::new(),
             is_chosen: false,

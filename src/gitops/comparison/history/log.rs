@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use crate::{
     domain::{
-        Time,
+        BeforeAfter, Time,
         declared::manifest::{Rendered, object_of, without_hash},
         edit::FieldPath,
         json::{items, text},
@@ -198,12 +198,22 @@ impl AppHistory {
             .is_some_and(|synced| !self.is_in(&commit.id, &synced))
     }
 
+    /// Returns the objects in two commits. One that does not build has none.
+    pub(crate) fn objects_in(
+        &mut self,
+        commits: &BeforeAfter<String>,
+    ) -> Result<BeforeAfter<Rendered>, SourceError> {
+        let before = self.objects_at(&commits.before)?.unwrap_or_default();
+        let after = self.objects_at(&commits.after)?.unwrap_or_default();
+        Ok(BeforeAfter { before, after })
+    }
+
     /// Returns the last commit that was synced and the head, if a commit between them has changed its files.
-    pub(crate) fn since_last_sync(&self) -> Result<Option<[String; 2]>, SourceError> {
+    pub(crate) fn since_last_sync(&self) -> Result<Option<BeforeAfter<String>>, SourceError> {
         let newest = self.commits()?.0.into_iter().next();
         Ok(match (newest, self.last_synced()) {
             (Some(newest), Some(synced)) if self.is_unsynced(&newest) => {
-                Some([synced, self.head.clone()])
+                Some(BeforeAfter::new(synced, self.head.clone()))
             }
             _ => None,
         })

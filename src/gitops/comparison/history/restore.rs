@@ -14,7 +14,7 @@ use super::{
 };
 use crate::{
     domain::{
-        ObjectRef,
+        BeforeAfter, ObjectRef,
         declared::manifest::Rendered,
         edit::{EditOp, FieldEdit, FieldPath, Revert, RevertScope},
         join_truncated, short_revision,
@@ -201,18 +201,18 @@ impl AppHistory {
     /// Returns the patch, with a note on all else that it has to take back.
     pub(crate) fn restore(&mut self, revert: &Revert) -> Result<Patch, SourceError> {
         let refusal = |reason: String| SourceError::NotRevertible {
-            commit: short_revision(&revert.commits[1]),
+            commit: short_revision(&revert.commits.after),
             reason,
         };
         let root = self.checkout.root().to_owned();
         let open = |commit: &String| Tree::open(&root, &Version::Commit(commit.clone()));
-        let trees = [open(&revert.commits[0])?, open(&revert.commits[1])?];
+        let trees = BeforeAfter::new(open(&revert.commits.before)?, open(&revert.commits.after)?);
         let fields = match &revert.scope {
             RevertScope::Files => return self.restore_files(revert, &trees),
             RevertScope::Commit => &[][..],
             RevertScope::Fields(fields) => fields,
         };
-        let built = self.build_at(&revert.commits[0])?;
+        let built = self.build_at(&revert.commits.before)?;
         let earlier = built.as_ref().as_ref().map_err(|err: &BuildError| {
             refusal(format!("the commit before it does not build: {err}"))
         })?;
@@ -225,9 +225,11 @@ impl AppHistory {
             _ => true,
         };
         let by_field = fields.iter().any(|(_, path)| !path.0.is_empty());
-        let files = self.changed_inputs(&revert.commits[0], &trees)?.into_iter();
+        let files = self
+            .changed_inputs(&revert.commits.before, &trees)?
+            .into_iter();
         let files = files.map(|name| {
-            let parts = FileParts::new(trees[0].read(&name), scratch.read(&name), by_field);
+            let parts = FileParts::new(trees.before.read(&name), scratch.read(&name), by_field);
             (name, parts)
         });
         let values = fields.iter().map(|(object, path)| {
@@ -270,7 +272,9 @@ impl AppHistory {
         }
         let restored = restoration.build()?.unwrap_or_default();
         let also = match current {
-            Some(current) if !fields.is_empty() => other_objects(fields, [&current, &restored]),
+            Some(current) if !fields.is_empty() => {
+                other_objects(fields, BeforeAfter::new(&current, &restored))
+            }
             _ => later_files(&restoration, &of_commit),
         };
         for (pvc, pv) in &revert.volumes {
@@ -291,21 +295,26 @@ impl AppHistory {
     }
 
     /// Restores all that the Application reads, which needs no build.
-    fn restore_files(&self, revert: &Revert, trees: &[Tree; 2]) -> Result<Patch, SourceError> {
+    fn restore_files(
+        &self,
+        revert: &Revert,
+        trees: &BeforeAfter<Tree>,
+    ) -> Result<Patch, SourceError> {
         let mut scratch = self.scratch()?;
-        let mut files = self.changed_inputs(&revert.commits[0], trees)?;
+        let mut files = self.changed_inputs(&revert.commits.before, trees)?;
         // The path in an Application may have changed together with its folder.
         let is_parent = |tree: &Tree| {
             let declared = tree.application_files();
             files.iter().any(|file| declared.contains(file))
         };
         if trees.iter().any(is_parent) {
-            let mut moved = self.differing(&revert.commits, &[])?;
-            moved.retain(|file| scratch.read(file) == trees[1].read(file));
+            let commits = Vec::from_iter(revert.commits.iter().cloned());
+            let mut moved = self.differing(&commits, &[])?;
+            moved.retain(|file| scratch.read(file) == trees.after.read(file));
             files.extend(moved);
         }
         for file in files {
-            scratch.write(&file, trees[0].read(&file))?;
+            scratch.write(&file, trees.before.read(&file))?;
         }
         self.patch_of(scratch)
     }
@@ -314,7 +323,7 @@ impl AppHistory {
     fn changed_inputs(
         &self,
         earlier: &str,
-        trees: &[Tree; 2],
+        trees: &BeforeAfter<Tree>,
     ) -> Result<BTreeSet<String>, SourceError> {
         let now = Tree::at(self.checkout.root());
         let paths = trees
@@ -344,13 +353,13 @@ impl AppHistory {
 /// Returns the parts that the commit itself has changed, each with whether it is still as the commit left it.
 fn parts_of_commit(
     restoration: &Restoration<'_>,
-    trees: &[Tree; 2],
+    trees: &BeforeAfter<Tree>,
     by_field: bool,
 ) -> BTreeMap<PartIndex, bool> {
     let files = restoration
         .files
         .iter()
-        .map(|(name, _)| FileParts::new(trees[0].read(name), trees[1].read(name), by_field));
+        .map(|(name, _)| FileParts::new(trees.before.read(name), trees.after.read(name), by_field));
     let files: Vec<FileParts> = files.collect();
     let parts = restoration.changed_parts().filter_map(|(index, part)| {
         let own = files[index.0].parts.iter().find(|own| part.is_like(own))?;
@@ -373,14 +382,20 @@ fn later_files(
 }
 
 /// Returns the objects that change although they are not wanted.
-fn other_objects(wanted: &[(ObjectRef, FieldPath)], versions: [&Rendered; 2]) -> BTreeSet<String> {
+fn other_objects(
+    wanted: &[(ObjectRef, FieldPath)],
+    versions: BeforeAfter<&Rendered>,
+) -> BTreeSet<String> {
     let is_changed = |object: &&ObjectRef| {
-        let [old, new] = versions.map(|objects| value_in(objects, object, &FieldPath::default()));
+        let BeforeAfter {
+            before: old,
+            after: new,
+        } = versions.map(|objects| value_in(objects, object, &FieldPath::default()));
         old != new && wanted.iter().all(|(own, _)| own != *object)
     };
     let changed = versions
-        .into_iter()
-        .flat_map(Rendered::keys)
+        .iter()
+        .flat_map(|objects| objects.keys())
         .filter(is_changed);
     changed
         .map(|object| format!("{} {}", object.kind, object.key.name))

@@ -20,7 +20,7 @@ use super::{
     template::service_account,
 };
 use crate::{
-    domain::{CompactSort, Pod, json::text},
+    domain::{BeforeAfter, CompactSort, Pod, json::text},
     inventory::{DetailKey, Inventory},
 };
 
@@ -170,7 +170,7 @@ impl<'a> Sccs<'a> {
     /// Judges a change to a pod. `added` are the bindings that come with it, which may grant an SCC.
     pub(crate) fn check(
         &self,
-        [before, after]: [&Value; 2],
+        BeforeAfter { before, after }: BeforeAfter<&Value>,
         added: &[&Value],
         refusal: SccRefusal<'_>,
     ) -> Admission {
@@ -191,7 +191,12 @@ impl<'a> Sccs<'a> {
         }
         let old = self.chosen(before, &self.grants(before));
         if let Some(new) = self.chosen(after, &grants) {
-            return self.admitted([before, after], old, new, "by the rules of the SCCs");
+            return self.admitted(
+                BeforeAfter { before, after },
+                old,
+                new,
+                "by the rules of the SCCs",
+            );
         }
         if let Some(unread) = grants.names.iter().find(|name| self.get(name).is_none()) {
             return Admission::Open(format!("SCC {unread} was not read"));
@@ -218,7 +223,7 @@ impl<'a> Sccs<'a> {
     /// user is refused if it is only a side effect.
     pub(crate) fn admitted(
         &self,
-        pods: [&Value; 2],
+        pods: BeforeAfter<&Value>,
         old: Option<&str>,
         new: &str,
         basis: &str,
@@ -229,17 +234,17 @@ impl<'a> Sccs<'a> {
                 "RunAsAny" | "MustRunAsNonRoot"
             ))
         };
-        let [before, after] = pods.map(privileges);
+        let BeforeAfter { before, after } = pods.map(privileges);
         let gives_up_privilege = before.iter().any(|privilege| !after.contains(privilege));
         let passed = format!("{new} admits the pod, {basis}");
         match old.filter(|old| {
             has_image_user(old) == Some(true)
                 && has_image_user(new) == Some(false)
-                && leaves_user_open(pods[1])
+                && leaves_user_open(pods.after)
         }) {
             None if has_image_user(new) == Some(true)
-                && requires_image_user(pods[1])
-                && !requires_image_user(pods[0]) =>
+                && requires_image_user(pods.after)
+                && !requires_image_user(pods.before) =>
             {
                 Admission::Open(format!(
                     "{new} admits the pod but assigns no UID, and the image was not inspected: unless it has a numeric user other than root, the pod does not start"

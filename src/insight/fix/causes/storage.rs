@@ -137,6 +137,7 @@ pub(super) fn expand(input: &FixInput<'_>, cause: &Cause) -> Result<Proposal, No
         let existing =
             format!("The template applies only to new PVCs: expand {name} itself as well.");
         proposal.notes.extend([note, existing]);
+        proposal.explains_recreation = true;
     }
     proposal.notes.push("A PVC cannot be shrunk.".into());
     Ok(proposal)
@@ -188,6 +189,7 @@ pub(super) fn class(input: &FixInput<'_>, cause: &Cause) -> Result<Proposal, NoF
         "storageClassName is immutable: after the push, delete PVC {} so that it is recreated. It is not bound, so it holds no data.",
         claim.meta.key
     ));
+    proposal.explains_recreation = true;
     Ok(proposal)
 }
 

@@ -54,6 +54,7 @@ pub(super) fn propose(
         method: crate::domain::edit::PatchMethod::Trace,
         ends: None,
         alternative: None,
+        explains_recreation: false,
         fallbacks: Vec::new(),
         drops: Vec::new(),
         is_chosen: false,

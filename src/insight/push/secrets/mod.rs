@@ -10,7 +10,7 @@ mod unwritten;
 use super::{Changed, ObjectResult, Syncs, label};
 use crate::{
     domain::{
-        ObjectRef,
+        BeforeAfter, ObjectRef,
         declared::manifest::{kind, namespace},
         distinct, join_truncated,
     },
@@ -30,14 +30,14 @@ const MAX_USERS: usize = 3;
 /// Finds the stores, issuers, tokens and writers that only the second version of the cluster lacks.
 pub(crate) fn broken_paths(
     syncs: &Syncs,
-    versions: &[Inventory; 2],
+    versions: &BeforeAfter<Inventory>,
     has_cluster: bool,
 ) -> Vec<ObjectResult> {
     if !syncs.changed().chain(syncs.removed()).any(is_on_path) {
         return Vec::new();
     }
     let mut results = sources::missing(syncs, versions, has_cluster);
-    results.extend(unwritten::secrets(syncs, &versions[1]));
+    results.extend(unwritten::secrets(syncs, &versions.after));
     results
 }
 

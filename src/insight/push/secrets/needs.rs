@@ -1,7 +1,7 @@
 //! Lists the stores, issuers and tokens that the objects of a cluster need.
 
 use crate::{
-    domain::{Key, Kind, Object, ObjectRef},
+    domain::{BeforeAfter, Key, Kind, Object, ObjectRef},
     insight::graph::{
         Graph,
         secrets::{AnnotatedRequest, Credential, SOURCE_KINDS, Source, SourceRef, Writer},
@@ -118,7 +118,7 @@ fn needs_of(user: &Object, inventory: &Inventory, versions: &[&Inventory]) -> Ve
 }
 
 /// Returns the needs of all objects in one of the versions of a cluster.
-pub(super) fn all(inventory: &Inventory, versions: &[Inventory; 2]) -> Vec<Need> {
+pub(super) fn all(inventory: &Inventory, versions: &BeforeAfter<Inventory>) -> Vec<Need> {
     let writers = Graph::new(inventory).writers(None);
     let kinds = SOURCE_KINDS.into_iter().chain(["Gateway"]);
     let others = kinds
@@ -132,7 +132,7 @@ pub(super) fn all(inventory: &Inventory, versions: &[Inventory; 2]) -> Vec<Need>
     let ingresses = inventory.ingresses.iter().cloned().map(Object::Ingress);
     customs
         .chain(ingresses)
-        .flat_map(|user| needs_of(&user, inventory, &versions.each_ref()))
+        .flat_map(|user| needs_of(&user, inventory, &[&versions.before, &versions.after]))
         .collect()
 }
 

@@ -8,7 +8,7 @@ use super::{
     users_with_verb,
 };
 use crate::{
-    domain::{Kind, Lookup, ObjectRef, edit::FieldPath, join_truncated},
+    domain::{BeforeAfter, Kind, Lookup, ObjectRef, edit::FieldPath, join_truncated},
     insight::{
         graph::{
             Graph,
@@ -35,10 +35,10 @@ struct Comparison<'a> {
 
 pub(super) fn missing(
     syncs: &Syncs,
-    versions: &[Inventory; 2],
+    versions: &BeforeAfter<Inventory>,
     has_cluster: bool,
 ) -> Vec<ObjectResult> {
-    let [before, after] = versions;
+    let BeforeAfter { before, after } = versions;
     let comparison = Comparison {
         syncs,
         before,
