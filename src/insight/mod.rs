@@ -2,7 +2,7 @@
 //!
 //! `symptoms` lists the objects that look wrong, and `diagnosis` finds the cause for one object.
 //! `incidents` groups equal causes and follows them over time, and `fix` turns a cause into edits.
-//! The relations between objects come from `graph`.
+//! The relations between objects come from `graph`, and what counts as failing from `health`.
 //!
 //! # Where a new rule belongs
 //!

@@ -63,6 +63,18 @@ fn the_manual_agrees_with_the_program() {
     assert!(report.is_empty(), "\n{}", report.join("\n"));
 }
 
+#[test]
+fn the_files_that_the_architecture_names_exist() {
+    let path = root().join("ARCHITECTURE.md");
+    let page = Page::parse(&path, &fs::read_to_string(&path).unwrap());
+    let folders = ["assets/", "docs/", "src/", "tests/"];
+    let mut files = page.code_spans();
+    files.retain(|(_, span)| folders.iter().any(|folder| span.starts_with(folder)));
+    assert!(!files.is_empty());
+    files.retain(|(_, file)| !root().join(file).exists());
+    assert!(files.is_empty(), "{files:#?}");
+}
+
 /// Each line with a mistake ends in `WRONG`.
 const SAMPLE: &str = r#"# A `sample`, in short
 ```sh
