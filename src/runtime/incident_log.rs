@@ -268,6 +268,30 @@ mod tests {
     }
 
     #[test]
+    fn a_released_history_is_written_back_with_every_value() {
+        let released = include_str!("../../tests/fixtures/compat/9ddf86ed/incidents.jsonl");
+        let folder = tempfile::tempdir().unwrap();
+        let path = &folder.path().join("a.jsonl");
+        fs::write(path, released).unwrap();
+        let mut log = IncidentLog::default();
+        merge(path, &mut log, "2027-01-02T06:00:00Z".parse().unwrap()).unwrap();
+        assert_eq!(log.episodes.len(), 22);
+
+        let parse = |line| serde_json::from_str::<Value>(line).unwrap();
+        let text = fs::read_to_string(path).unwrap();
+        let written: Vec<Value> = text.lines().map(parse).collect();
+        for line in released.lines().map(parse) {
+            let has_its_values = |other: &Value| match line["incident"].as_object() {
+                Some(fields) => fields
+                    .iter()
+                    .all(|(key, value)| other["incident"].get(key) == Some(value)),
+                None => *other == line,
+            };
+            assert!(written.iter().any(has_its_values), "{line}");
+        }
+    }
+
+    #[test]
     fn a_deletion_without_an_ending_is_an_acknowledged_loss() {
         let folder = tempfile::tempdir().unwrap();
         let path = &folder.path().join("a.jsonl");

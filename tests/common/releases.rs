@@ -3,7 +3,9 @@
 use std::path::{Path, PathBuf};
 
 /// Oldest first.
-pub const RELEASES: [&str; 5] = ["5129dda", "79b49c70", "9ca12480", "d292bc2b", "4a5a646c"];
+pub const RELEASES: [&str; 6] = [
+    "5129dda", "79b49c70", "9ca12480", "d292bc2b", "4a5a646c", "9ddf86ed",
+];
 
 pub fn fixture(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR"))

@@ -1,6 +1,6 @@
 //! The compatibility promises of `docs/compatibility.md`: files of format version 1 open whole, and
 //! the subcommands, flags and JSON fields of every release still exist. The tests that need a lab
-//! are in `tests/slow/terminal/compat.rs`.
+//! are in `tests/slow/terminal/compat.rs`, and those of `check` in `tests/slow/check/compat.rs`.
 
 use std::{
     fs,
@@ -210,9 +210,10 @@ fn released_metrics_exist() {
 
 #[test]
 fn released_key_and_action_names_exist() {
-    // These include the names of the earlier releases.
-    let home = Home::of("4a5a646c");
-    for (command, names) in sections("4a5a646c/names.txt") {
+    let home = Home::of("9ddf86ed");
+    // The first list includes the names of the earlier releases.
+    let lists = ["4a5a646c/names.txt", "9ddf86ed/names.txt"];
+    for (command, names) in lists.into_iter().flat_map(sections) {
         let (table, value) = match command.as_str() {
             "keys" => ("keys", "f9"),
             _ => ("tiers", "catastrophe"),
@@ -289,6 +290,7 @@ fn the_journal_and_progress_log_of_each_release_are_read_and_extended() {
         ("9ca12480", 9, "plex-config"),
         ("d292bc2b", 35, "journalled"),
         ("4a5a646c", 57, "journalled"),
+        ("9ddf86ed", 57, "journalled"),
     ] {
         let home = Home::of(release);
         let has_entries = |count| home.text("journal verify").contains(&format!(": {count} "));
@@ -318,6 +320,7 @@ fn the_capture_of_each_release_opens_whole() {
         ("9ca12480", [16, 24], 92),
         ("d292bc2b", [17, 25], 92),
         ("4a5a646c", [16, 24], 92),
+        ("9ddf86ed", [16, 24], 107),
     ] {
         let report = Home::of(release).json("report -o json");
         let counts = json!({

@@ -20,7 +20,7 @@ fn push(repository: &Repository, arguments: &[&str]) -> Run {
     )
 }
 
-fn break_it(repository: &Repository) {
+pub fn break_it(repository: &Repository) {
     replace(repository, WEB_FILE, "key: mode", "key: speed");
     repository.commit_all("Break it");
 }

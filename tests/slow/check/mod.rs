@@ -2,6 +2,7 @@
 
 mod account;
 mod applications;
+mod compat;
 mod hook;
 mod losses;
 mod objects;
