@@ -127,7 +127,7 @@ async fn authorize(
         return Err(Exit::Critical);
     }
     if is_asked(judgement) {
-        check_can_ask(judgement, reason).inspect_err(|_| name_rules())?;
+        check_can_ask(judgement, reason_to_ask(judgement)).inspect_err(|_| name_rules())?;
     }
     let is_routine = !is_asked(judgement)
         && judgement.tier <= Tier::Nudge
@@ -198,6 +198,15 @@ async fn authorize(
     Ok(authorized)
 }
 
+/// Says why a line needs a confirmation, whatever is in the cluster.
+fn reason_to_ask(judgement: &Judgement) -> &str {
+    if judgement.verdict == Verdict::Allowed {
+        "a shell interprets it, so what runs may differ from what is approved"
+    } else {
+        &judgement.why
+    }
+}
+
 /// Says why a command is confirmed although it is approved.
 fn why_asked(assessment: &Assessment) -> String {
     match assessment.push().map(OperationPlan::failures) {
@@ -245,9 +254,10 @@ async fn explain(args: &RunArgs, ctx: &Ctx, judgement: &Judgement) -> Exit {
         (None, Exit::Healthy)
     };
     let mut judgement = judgement.clone();
-    if !is_asked(&judgement)
-        && let Some(reason) = impact.as_ref().and_then(|impact| impact.why_asked.clone())
-    {
+    if is_asked(&judgement) {
+        judgement.why = reason_to_ask(&judgement).into();
+        judgement.verdict = judgement.verdict.max(Verdict::Ask);
+    } else if let Some(reason) = impact.as_ref().and_then(|impact| impact.why_asked.clone()) {
         judgement.verdict = Verdict::Ask;
         judgement.why = reason;
     }

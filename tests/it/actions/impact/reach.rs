@@ -82,6 +82,17 @@ fn run_approved(pattern: &str, arguments: &[&str]) -> Output {
 }
 
 #[test]
+fn an_approved_command_that_a_shell_expands_is_explained_as_asked() {
+    let verdict = |command| {
+        let arguments = ["run", "--explain", "-o", "json", "--", command];
+        let output = run_approved("git add *", &arguments);
+        serde_json::from_slice::<Value>(&output.stdout).unwrap()["verdict"].clone()
+    };
+    assert_eq!(verdict("git add README.md"), "allowed");
+    assert_eq!(verdict("git add $FILE"), "ask");
+}
+
+#[test]
 fn changing_an_application_with_auto_sync_is_a_sync() {
     let automated = with(volume(), [application(&json!({"automated": {}}), false)]);
     for flags in [
