@@ -24,7 +24,10 @@ use crate::{
     },
     insight::{
         admission::Admission,
-        push::{AppSync, Changed, CheckKind, ObjectResult, Severity, Syncs, label, losses},
+        push::{
+            AppSync, Changed, CheckKind, ObjectResult, Severity, Syncs, label, losses,
+            returning_pvc,
+        },
     },
     redbutton::{
         OperationPlan,
@@ -77,6 +80,7 @@ impl Checker {
             if !report.applications.is_empty() {
                 gaps.extend(self.inventory.read_record().summary());
             }
+            self.add_returning_pvcs(&diff, &syncs, &mut report);
             self.add_losses(&diff, &syncs, &mut report)
         } else {
             let results = losses::without_cluster(&syncs);
@@ -88,6 +92,17 @@ impl Checker {
         };
         account::close(&mut report, &diff, &syncs);
         Ok((report, plan))
+    }
+
+    /// Warns of the PVCs that come back without their data. A fix has its own note for that.
+    pub(super) fn add_returning_pvcs(
+        &self,
+        diff: &RepoDiff,
+        syncs: &Syncs,
+        report: &mut CheckReport,
+    ) {
+        let warnings = returning_pvc::examine(syncs, &self.inventory);
+        add_results(&warnings, diff, report);
     }
 
     /// Returns why the cluster that was read says nothing about the checkout.

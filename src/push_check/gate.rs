@@ -44,6 +44,7 @@ impl Checker {
         self.add_aliases(&mut revisions);
         let (mut diff, unread) = self.compare(revisions, AppScope::Cluster).await?;
         let (mut report, syncs) = self.findings(&mut diff).await;
+        self.add_returning_pvcs(&diff, &syncs, &mut report);
         account::close(&mut report, &diff, &syncs);
         let diff = spawn_blocking(move || {
             diff.add_backlog();

@@ -10,6 +10,7 @@ pub(crate) mod manifests;
 pub(crate) mod references;
 mod repair;
 mod result;
+pub(crate) mod returning_pvc;
 mod schema;
 pub(crate) mod secrets;
 mod sync;

@@ -311,3 +311,20 @@ fn the_lab_leaves_the_users_own_files_where_they_are() {
         assert_eq!(fs::read_to_string(file).unwrap(), "mine");
     }
 }
+
+#[test]
+fn a_revert_of_a_pruned_pvc_is_not_green() {
+    const KUSTOMIZATION: &str = "apps/forgejo/base/kustomization.yaml";
+    let Some(lab) = Lab::start("none") else {
+        return;
+    };
+    if !is_installed("kustomize") {
+        return;
+    }
+    lab.edit_and_push(KUSTOMIZATION, "- forgejo-data-pvc.yaml", "# no PVC");
+    lab.wait_for_incidents(|incidents| incidents.contains("forgejo-data"));
+    lab.succeed("git", &["revert", "--no-edit", "HEAD"]);
+    let run = lab.run(PROGRAM, &["check"]);
+    let advice = "First run `redbutton volumes keep forgejo/forgejo-data`";
+    assert!(run.code == 1 && run.stdout.contains(advice), "{run:?}");
+}
