@@ -1,4 +1,7 @@
 //! Gives the check of SealedSecrets the rest of the repository, and its history.
+//!
+//! A ciphertext does not show what it was sealed for. That is taken from the oldest of the last ten
+//! commits that has it, and from its template, so that it can be moved back.
 
 use std::cell::OnceCell;
 

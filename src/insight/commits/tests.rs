@@ -149,7 +149,7 @@ fn an_application_that_has_synced_is_not_blamed_for_being_new() {
         failure.add_application(object.clone());
         assert_eq!(
             failure
-                .change([&Rendered::new(), &added], &added, at(-1))
+                .change(BeforeAfter::new(&Rendered::new(), &added), &added, at(-1))
                 .is_some(),
             is_blamed
         );

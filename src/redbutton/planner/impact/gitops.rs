@@ -1,4 +1,8 @@
 //! Describes how Argo CD reacts to a manual change, and how to make the change in Git.
+//!
+//! The value that Argo CD sets back comes from the checkout if that is at Argo CD's commit, and otherwise
+//! from `last-applied-configuration`. That annotation is current only without server-side apply, and only
+//! with auto-sync or while Git has not moved.
 
 use serde_json::Value;
 

@@ -1,5 +1,8 @@
 //! What OpenShift ships and reconciles itself. Its ClusterOperator judges it, and the user's
 //! repository cannot change it.
+//!
+//! A workload without a ready pod is an incident even under a healthy ClusterOperator, because an
+//! operator that is down cannot report.
 
 use crate::{
     domain::{Custom, Object, ObjectRef},
