@@ -14,7 +14,7 @@ use crate::{
     cluster::{JSON, PROTOBUF, client, get},
     console::{Console, IDLE, SETTLED, start},
     process::run,
-    results::{Relative, ResultTable, median},
+    results::{Relative, ResultTable, median, percentile},
 };
 
 const ALL_PODS: &str = "/api/v1/pods?resourceVersion=0";
@@ -69,16 +69,26 @@ pub fn measure(table: &mut ResultTable) {
 }
 
 fn large_cluster(table: &mut ResultTable, folder: &Path, pods: usize) {
-    let list = median(3, || whole_list(folder));
+    // They take turns, because a shared machine's speed drifts.
+    let mut lists = Vec::new();
+    let mut reports = Vec::new();
+    let mut diagnoses = Vec::new();
+    let mut diagnosis_memory: f64 = 0.0;
+    for _ in 0..7 {
+        lists.push(whole_list(folder));
+        reports.push(run(folder, &["report"]).time);
+        let diagnosis = run(folder, &["diagnose"]);
+        diagnoses.push(diagnosis.time);
+        diagnosis_memory = diagnosis_memory.max(diagnosis.peak_memory);
+    }
+    let list = percentile(&mut lists, 50);
     table.time("the JSON list of all pods", list, None);
     // The pods of CronJobs come and go.
     let (_, full) = start(folder, pods - pods / 100);
-    let report = median(3, || run(folder, &["report"]).time);
-    let diagnose = run(folder, &["diagnose"]);
     for (name, took, budget) in [
         ("start to the full pod table", full, 0.2),
-        ("report", report, 1.5),
-        ("diagnose", diagnose.time, 3.0),
+        ("report", percentile(&mut reports, 50), 1.5),
+        ("diagnose", percentile(&mut diagnoses, 50), 3.0),
     ] {
         table.time(name, took, None);
         table.number(
@@ -90,7 +100,7 @@ fn large_cluster(table: &mut ResultTable, folder: &Path, pods: usize) {
     }
     table.number(
         "diagnose, peak memory",
-        diagnose.peak_memory,
+        diagnosis_memory,
         "MiB",
         Some(130.0),
     );
