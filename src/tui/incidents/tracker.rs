@@ -14,6 +14,8 @@ use crate::{
 
 /// Seconds between two writes while nothing changes. They record the watching, and bring another console's snoozes.
 const STORE_SECS: i64 = 60;
+/// The fewest seconds between two writes in a large cluster, where incidents come and go all the time.
+const LARGE_STORE_PAUSE_SECS: i64 = 10;
 /// Seconds between two reviews of a cluster that has not changed, or is large.
 const REVIEW_SECS: i64 = 30;
 /// A longer pause between two ticks means that the console or its machine was suspended.
@@ -39,8 +41,10 @@ pub(crate) struct Tracker {
     resumed: Option<Time>,
     /// `None` if the log has changed since.
     reviewed: Option<Review>,
-    /// When the log was last sent to its file; `None` if it has changed since.
+    /// When the log was last sent to its file.
     stored: Option<Time>,
+    /// Whether it has changed since.
+    has_changed: bool,
     has_failed: bool,
 }
 
@@ -68,6 +72,17 @@ impl Tracker {
     pub(crate) fn recovering(&self, object: &ObjectRef) -> Option<&Episode> {
         let mut open = self.log.open();
         open.find(|episode| episode.tracking.absent.is_some() && episode.is_about(object))
+    }
+
+    fn is_write_due(&self, is_large: bool, now: Time) -> bool {
+        let pause = match (self.has_changed, is_large) {
+            (true, false) => 0,
+            (true, true) => LARGE_STORE_PAUSE_SECS,
+            (false, _) => STORE_SECS,
+        };
+        // The clock may have been set back.
+        self.stored
+            .is_none_or(|at| seconds_between(at, now).abs() >= pause)
     }
 
     /// Changes whenever an episode begins or ends.
@@ -123,7 +138,7 @@ pub(crate) fn on_scan(app: &mut App, scan: &mut SharedScan) {
             tracker.reviewed = None;
         }
         if tracker.stamp() != stamp {
-            tracker.stored = None;
+            tracker.has_changed = true;
         }
         ring(app);
     }
@@ -175,12 +190,9 @@ pub(crate) fn on_tick(app: &mut App) {
         review(app);
         ring(app);
     }
-    let tracker = &app.incidents;
-    if tracker.stamp() != stamp
-        || tracker
-            .stored
-            .is_none_or(|at| seconds_between(at, now) >= STORE_SECS)
-    {
+    let tracker = &mut app.incidents;
+    tracker.has_changed |= tracker.stamp() != stamp;
+    if tracker.is_write_due(is_large(&app.inventory), now) {
         store(app);
     }
 }
@@ -193,7 +205,7 @@ fn compare(app: &mut App) {
     let is_recalled = tracker.is_recalled || app.memory.is_none();
     if can_compare && is_recalled && tracker.has_begun && tracker.resumed.is_none() {
         if tracker.log.summary.is_none() {
-            tracker.stored = None;
+            tracker.has_changed = true;
         }
         let since = tracker.log.last_look(now).unwrap_or(now);
         tracker.log.compare(&app.inventory, since, true, now);
@@ -284,6 +296,7 @@ fn server(app: &App) -> Option<Text> {
 pub(crate) fn store(app: &mut App) {
     if let Some(server) = server(app) {
         app.incidents.stored = Some(app.now);
+        app.incidents.has_changed = false;
         app.outbox.push(Job::StoreIncidents(
             server,
             app.incidents.log.clone().into(),
@@ -323,7 +336,7 @@ pub(crate) fn on_opened(app: &mut App, object: &ObjectRef) {
     let episodes = tracker.log.episodes.iter_mut();
     for episode in episodes.filter(|episode| episode.new && episode.is_about(&object)) {
         episode.new = false;
-        tracker.stored = None;
+        tracker.has_changed = true;
     }
 }
 
@@ -335,4 +348,26 @@ pub(crate) fn is_resolved(incident: Option<&Incident>, app: &App) -> Option<bool
         .find(|episode| episode.id == wanted.id)
         .or_else(|| all().find(|episode| episode.is_related(&wanted)))?;
     Some(own.ended.is_some() && !own.merged && own.ending != Some(Ending::Lost))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_change_is_written_at_once_unless_the_cluster_is_large() {
+        let is_due = |has_changed, is_large, seconds| {
+            let tracker = Tracker {
+                stored: Some(Time::UNIX_EPOCH),
+                has_changed,
+                ..Tracker::default()
+            };
+            tracker.is_write_due(is_large, Time::from_second(seconds).unwrap())
+        };
+        assert!(is_due(true, false, 0));
+        assert!(!is_due(true, true, LARGE_STORE_PAUSE_SECS - 1));
+        assert!(is_due(true, true, LARGE_STORE_PAUSE_SECS));
+        assert!(!is_due(false, false, STORE_SECS - 1));
+        assert!(is_due(false, true, STORE_SECS));
+    }
 }

@@ -48,6 +48,10 @@ pub(super) fn pane(app: &App, width: u16, limit: usize) -> Pane {
         .filter(|claim| app.shows_namespace(claim.meta.namespace()))
         .collect();
     let bound = claims.iter().filter(|claim| &*claim.phase == "Bound");
+    let levels: Vec<Level> = claims
+        .iter()
+        .map(|claim| claim_level(inventory, claim))
+        .collect();
     let width = usize::from(width);
     let mut lines: Vec<PaneLine> = Vec::new();
     let mut spare = 0;
@@ -60,9 +64,13 @@ pub(super) fn pane(app: &App, width: u16, limit: usize) -> Pane {
                 .map(|class| class_line(app, class, &columns, width)),
         );
         lines.extend(backups(app, width));
+        let stuck = claims
+            .iter()
+            .zip(&levels)
+            .filter(|(_, level)| **level > Level::Ok);
         lines.splice(
             0..0,
-            stuck(app).map(|claim| stuck_line(app, claim, width).at(claim_level(inventory, claim))),
+            stuck.map(|(claim, level)| stuck_line(app, claim, width).at(*level)),
         );
         lines.extend(released_lines(app, width));
         lines.extend(super::keeping::lines(app, width));
@@ -83,8 +91,7 @@ pub(super) fn pane(app: &App, width: u16, limit: usize) -> Pane {
         lines.extend(others.into_iter().take(limit).map(line));
         spare = lines.len() - required;
     }
-    let levels = claims.iter().map(|claim| claim_level(inventory, claim));
-    let mut brief = tally(&app.theme, levels);
+    let mut brief = tally(&app.theme, levels.into_iter());
     brief.extend(super::keeping::brief(app));
     brief.extend(forecast_brief(app));
     Pane {
@@ -214,16 +221,6 @@ fn traits(app: &App, class: &str) -> impl Iterator<Item = String> {
     .into_iter()
     .filter(|(applies, _)| *applies)
     .map(|(_, label)| label.to_owned())
-}
-
-/// Returns the PVCs that should be bound but are not.
-fn stuck(app: &App) -> impl Iterator<Item = &Claim> {
-    app.inventory
-        .claims
-        .iter()
-        .map(|claim| &**claim)
-        .filter(|claim| app.shows_namespace(claim.meta.namespace()))
-        .filter(|claim| claim_level(&app.inventory, claim) > Level::Ok)
 }
 
 fn stuck_line(app: &App, claim: &Claim, width: usize) -> PaneLine {

@@ -44,9 +44,11 @@ struct Return<'a> {
 }
 
 impl<'a> Return<'a> {
+    /// `restarted` has the pods of all nodes that have restarted since the summary.
     fn of(
         inventory: &Inventory,
         node: &'a Node,
+        restarted: &[&Pod],
         before: &ClusterSummary,
         now: Time,
     ) -> Option<Self> {
@@ -58,6 +60,14 @@ impl<'a> Return<'a> {
             Some(since) => since != ready,
             None => ready > before.at && node.meta.created.time()? < before.at,
         };
+        let has_lost_containers = |pod: &&Pod| {
+            pod.node.as_ref() == Some(&node.meta.key.name)
+                && recently_vanished(pod, before).is_some()
+        };
+        // This is the usual case, and it needs none of the node's other pods.
+        if !has_booted && !was_away && !restarted.iter().any(has_lost_containers) {
+            return None;
+        }
         let pods = inventory.pods_on(node.meta.name());
         let old = Vec::from_iter(
             pods.filter(|pod| !pod.is_finished() && pod.meta.created.time() < Some(before.at)),
@@ -67,10 +77,10 @@ impl<'a> Return<'a> {
             return None;
         }
         // One container that restarts near that time may have crashed.
-        let restarted = old
+        let near_return = old
             .iter()
             .filter(|pod| reboot::restarted_around(pod, ready));
-        let has_restarted = has_booted || emptied.is_some() || restarted.count() * 2 > old.len();
+        let has_restarted = has_booted || emptied.is_some() || near_return.count() * 2 > old.len();
         // Every container restarts with its node, so the one that restarted least counts the reboots.
         let each = old
             .iter()
@@ -121,11 +131,14 @@ impl<'a> Return<'a> {
     }
 }
 
+/// Returns when a pod lost its containers, unless that was long before a summary.
+fn recently_vanished(pod: &Pod, before: &ClusterSummary) -> Option<Time> {
+    reboot::last_vanished(pod).filter(|at| seconds_between(*at, before.at) < ECHO_SECS)
+}
+
 /// Returns when most pods of a node lost their containers, if one has restarted for that since a summary.
 fn emptied(pods: &[&Arc<Pod>], before: &ClusterSummary) -> Option<Time> {
-    let recent_end = |pod: &Pod| {
-        reboot::last_vanished(pod).filter(|at| seconds_between(*at, before.at) < ECHO_SECS)
-    };
+    let recent_end = |pod: &Pod| recently_vanished(pod, before);
     pods.iter()
         .find(|pod| recent_end(pod).is_some() && new_restarts(pod, before) > Some(0))?;
     let ends = Vec::from_iter(pods.iter().filter_map(|pod| recent_end(pod)));
@@ -188,14 +201,19 @@ impl IncidentLog {
             self.first_compared = Some(now);
             ClusterSummary::blank(since).into()
         });
+        let pods = inventory.pods.iter().map(|pod| &**pod);
+        let with_restarts = Vec::from_iter(pods.filter(|pod| restarts(pod) > 0));
+        let mut restarted = with_restarts.clone();
+        restarted.retain(|pod| new_restarts(pod, &before) > Some(0));
         let nodes = inventory.nodes.iter();
-        let mut returns =
-            Vec::from_iter(nodes.filter_map(|node| Return::of(inventory, node, &before, now)));
+        let mut returns = Vec::from_iter(
+            nodes.filter_map(|node| Return::of(inventory, node, &restarted, &before, now)),
+        );
         returns.sort_by_key(|back| back.period);
         for back in &returns {
             self.note_return(back);
         }
-        for pod in inventory.pods.iter().filter(|pod| restarts(pod) > 0) {
+        for pod in &with_restarts {
             let back = returns.iter().find(|back| back.has_restarted(pod));
             self.note_restarts(inventory, pod, &before, back);
         }
@@ -203,7 +221,7 @@ impl IncidentLog {
         for job in jobs.filter(|job| !before.failed_jobs.contains(&job.meta.uid)) {
             self.note_failed_job(inventory, job, &before);
         }
-        let mut next = before.next(inventory, now);
+        let mut next = before.next(inventory, &with_restarts, now);
         let patience = if can_wait { PATIENCE_SECS } else { 0 };
         self.note_deletions(&mut next.volumes, inventory, patience, now);
         self.summary = Some(next.into());

@@ -67,16 +67,21 @@ impl Episode {
         self.is_rebind() || self.has_no_cause() && !self.critical
     }
 
+    /// Whether it blocks the root or the subject of another episode.
+    fn blocks(&self, other: &Self) -> bool {
+        let mut blocked = self.tracking.blocked.iter();
+        blocked.any(|object| other.is_about(object))
+    }
+
     /// Whether it has vanished from the scans only because another incident explains it.
     fn is_part_of(&self, whole: &Self) -> bool {
-        let is_blocked = |object: &ObjectRef| whole.tracking.blocked.contains(object);
         // A node that goes down hides the faults that were there before.
         let went_with_node =
             self.proof == 0 && seconds_between(self.noticed, whole.began) <= NODE_LEAD_SECS;
         self.nodes.is_empty()
             && !self.has_volumes()
             && (whole.nodes.is_empty() || went_with_node)
-            && self.objects().iter().any(is_blocked)
+            && whole.blocks(self)
     }
 
     /// Takes over since when it has been held back.
@@ -288,17 +293,13 @@ impl IncidentLog {
 
     /// Records an incident whose cause is gone, unless a recent episode stands for it.
     fn note_recovering(&mut self, mut episode: Episode, now: Time) {
-        let own = episode.objects();
-        let blocks = |known: &Episode| {
-            own.iter()
-                .any(|object| known.tracking.blocked.contains(object))
-        };
         let mut recent = self
             .episodes
             .iter_mut()
             .filter(|known| known.is_recent(now));
-        let known = recent
-            .rfind(|known| known.is_related(&episode) || episode.nodes.is_empty() && blocks(known));
+        let known = recent.rfind(|known| {
+            known.is_related(&episode) || episode.nodes.is_empty() && known.blocks(&episode)
+        });
         match known {
             Some(known) if !known.nodes.is_empty() && !episode.nodes.is_empty() => {
                 known.reopen();

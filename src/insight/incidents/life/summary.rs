@@ -89,8 +89,9 @@ impl ClusterSummary {
     }
 
     /// Returns the summary that follows it. What cannot be read now stays as it was.
-    pub(super) fn next(&self, inventory: &Inventory, now: Time) -> Self {
-        let pods = inventory.pods.iter().filter(|pod| restarts(pod) > 0);
+    /// `with_restarts` has all pods whose containers have ever restarted.
+    pub(super) fn next(&self, inventory: &Inventory, with_restarts: &[&Pod], now: Time) -> Self {
+        let pods = with_restarts.iter();
         let pods = pods.map(|pod| (pod.meta.uid.clone(), restarts(pod)));
         let restarts = BTreeMap::from_iter(pods.take(MAX_MARKS));
         let jobs = inventory.jobs.iter().filter(|job| has_failure(job));
