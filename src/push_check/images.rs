@@ -57,18 +57,19 @@ pub(super) async fn examine(syncs: &Syncs) -> Vec<ObjectResult> {
         .collect()
 }
 
-async fn judge(it: Changed<'_>, path: FieldPath, image: &str) -> Option<ObjectResult> {
+async fn judge(change: Changed<'_>, path: FieldPath, image: &str) -> Option<ObjectResult> {
     match look_up(image).await {
         Lookup::Found(()) => None,
         Lookup::Absent => Some(
-            it.refused(
-                CheckKind::Image,
-                format!("the registry has no image {image}"),
-            )
-            .at(path),
+            change
+                .refused(
+                    CheckKind::Image,
+                    format!("the registry has no image {image}"),
+                )
+                .at(path),
         ),
         Lookup::NotRead(reason) => {
-            Some(it.not_checked(CheckKind::Image, format!("{image}: {reason}")))
+            Some(change.not_checked(CheckKind::Image, format!("{image}: {reason}")))
         }
     }
 }

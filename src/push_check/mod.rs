@@ -165,24 +165,24 @@ impl Checker {
 
     async fn examine_object(
         &self,
-        it: Changed<'_>,
+        change: Changed<'_>,
         syncs: &Syncs,
         versions: &BeforeAfter<Inventory>,
     ) -> Vec<ObjectResult> {
-        let mut results = self.validate(it, syncs).await;
+        let mut results = self.validate(change, syncs).await;
         let is_invalid = results.iter().any(|result| {
             result.is_refusal()
                 && (result.severity == Severity::Critical || result.check == CheckKind::Validation)
                 && result.check != CheckKind::Immutable
         });
-        results.extend(manifests::stale_owner(it, &self.inventory));
-        results.extend(manifests::adoption(it));
-        if !it.sync.is_live {
-            results.extend(secrets::malformed_values(it));
+        results.extend(manifests::stale_owner(change, &self.inventory));
+        results.extend(manifests::adoption(change));
+        if !change.sync.is_live {
+            results.extend(secrets::malformed_values(change));
         }
-        if it.sync.is_here && !is_invalid {
-            results.extend(self.pods(it, syncs, &versions.after).await);
-            results.extend(capacity::unschedulable(it, &self.inventory, versions));
+        if change.sync.is_here && !is_invalid {
+            results.extend(self.pods(change, syncs, &versions.after).await);
+            results.extend(capacity::unschedulable(change, &self.inventory, versions));
         }
         results
     }

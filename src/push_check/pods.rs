@@ -134,10 +134,10 @@ impl Checker {
     }
 
     /// Returns both versions of a workload with the numbers of pods that it has and will have.
-    fn with_counts(&self, it: Changed<'_>) -> BeforeAfter<Value> {
-        let mut versions = BeforeAfter::new(it.before.clone(), it.after.clone());
-        match self.inventory.object(&it.object()) {
-            _ if it.sync.is_live => {}
+    fn with_counts(&self, change: Changed<'_>) -> BeforeAfter<Value> {
+        let mut versions = BeforeAfter::new(change.before.clone(), change.after.clone());
+        match self.inventory.object(&change.object()) {
+            _ if change.sync.is_live => {}
             Some(Object::Workload(live)) => {
                 for version in versions.iter_mut().filter(|version| {
                     version["spec"]["replicas"].is_null()
@@ -147,7 +147,7 @@ impl Checker {
                 }
                 versions.before["status"] = json!({"replicas": live.current});
             }
-            _ if it.before.is_null() => versions.before = json!({"spec": {"replicas": 0}}),
+            _ if change.before.is_null() => versions.before = json!({"spec": {"replicas": 0}}),
             _ => {}
         }
         versions
@@ -155,7 +155,7 @@ impl Checker {
 
     async fn create_pod(
         &self,
-        it: Changed<'_>,
+        change: Changed<'_>,
         BeforeAfter { before, after }: BeforeAfter<Value>,
     ) -> ObjectResult {
         let creation = |after| ManifestChange {
@@ -167,17 +167,17 @@ impl Checker {
         };
         let outcome = match self.send(&creation(after)).await {
             ApplyDryRun::NotRun(reason) | ApplyDryRun::NoResponse(reason) => {
-                return it.not_checked(CheckKind::PodDryRun, reason);
+                return change.not_checked(CheckKind::PodDryRun, reason);
             }
             ApplyDryRun::Rejected(reason)
-                if !it.before.is_null()
+                if !change.before.is_null()
                     && matches!(self.send(&creation(before)).await, ApplyDryRun::Rejected(_)) =>
             {
                 Admission::failed_before(&reason)
             }
             // The diagnosis knows whether an operator makes it.
             ApplyDryRun::Rejected(reason)
-                if reason.contains("error looking up service account") && !it.sync.is_live =>
+                if reason.contains("error looking up service account") && !change.sync.is_live =>
             {
                 Admission::Open(reason)
             }
@@ -186,19 +186,19 @@ impl Checker {
             }
             _ => Admission::Passed("the API server accepts it".into()),
         };
-        it.result(CheckKind::PodDryRun, outcome)
+        change.result(CheckKind::PodDryRun, outcome)
     }
 
     /// Asks OpenShift, or else applies the rules of the SCCs. Each pod is tied to the SCC that OpenShift
     /// names, so that its dry run does not get one of the user's.
     async fn scc(
         &self,
-        it: Changed<'_>,
+        change: Changed<'_>,
         pods: &mut BeforeAfter<Value>,
         grants: &[&Value],
         future: &Inventory,
     ) -> ObjectResult {
-        let (within, originals) = (namespace(it.after), pods.clone());
+        let (within, originals) = (namespace(change.after), pods.clone());
         // The review sees neither a pod's annotations nor a grant that is still to come.
         let can_review = grants.is_empty()
             && !self.lacks_namespace(within)
@@ -209,7 +209,7 @@ impl Checker {
         if let Ok(writer) = self.writer().await
             && can_review
         {
-            for pod in pods.iter_mut().skip(usize::from(it.before.is_null())) {
+            for pod in pods.iter_mut().skip(usize::from(change.before.is_null())) {
                 let review = writer.review_scc(within, pod).await;
                 if let Lookup::Found(name) = &review {
                     pod["metadata"]["annotations"][REQUIRED_SCC] = name.as_str().into();
@@ -243,18 +243,20 @@ impl Checker {
             _ => match sccs.check(
                 pods,
                 grants,
-                SccRefusal::latest(&self.inventory, &it.object()).unwrap_or_default(),
+                SccRefusal::latest(&self.inventory, &change.object()).unwrap_or_default(),
             ) {
                 // A new pod moves from no SCC to another.
                 Admission::Refused(_)
-                    if it.before.is_null() && sccs.admits_as_granted(pods.after) =>
+                    if change.before.is_null() && sccs.admits_as_granted(pods.after) =>
                 {
                     (Admission::Passed("an SCC admits the pod".into()), false)
                 }
                 outcome => (outcome, self.has_cluster && sccs.surely_refuses(pods.after)),
             },
         };
-        it.result(CheckKind::Scc, outcome).certain_if(is_certain)
+        change
+            .result(CheckKind::Scc, outcome)
+            .certain_if(is_certain)
     }
 
     /// Returns the manifests of a kind in a namespace after the change, with their present status.

@@ -53,9 +53,9 @@ impl Checker {
     }
 
     /// After one request without a response, no other waits for its time limit.
-    pub(super) async fn send(&self, change: &ManifestChange) -> ApplyDryRun {
+    pub(super) async fn send(&self, request: &ManifestChange) -> ApplyDryRun {
         match self.writer().await {
-            Ok(writer) => match writer.dry_run_apply(change).await {
+            Ok(writer) => match writer.dry_run_apply(request).await {
                 ApplyDryRun::NoResponse(reason) => {
                     ApplyDryRun::NotRun(self.silence.get_or_init(|| reason).clone())
                 }
@@ -74,16 +74,16 @@ impl Checker {
                 .is_absent()
     }
 
-    pub(super) async fn dry_run(&self, it: Changed<'_>, syncs: &Syncs) -> Vec<ObjectResult> {
-        let mut results = match self.request(it, syncs).await {
-            Ok(change) => self.judge(it, change).await,
+    pub(super) async fn dry_run(&self, change: Changed<'_>, syncs: &Syncs) -> Vec<ObjectResult> {
+        let mut results = match self.request(change, syncs).await {
+            Ok(request) => self.judge(change, request).await,
             Err(result) => vec![*result],
         };
         if results
             .iter()
             .all(|result| matches!(result.outcome, Admission::Open(_)))
         {
-            results.extend(manifests::without_server(it));
+            results.extend(manifests::without_server(change));
         }
         results
     }
@@ -91,25 +91,25 @@ impl Checker {
     /// Returns the request for an object, or else the result that stands in for it.
     async fn request(
         &self,
-        it: Changed<'_>,
+        change: Changed<'_>,
         syncs: &Syncs,
     ) -> Result<ManifestChange, Box<ObjectResult>> {
-        if let Some(result) = self.missing_namespace(it, syncs) {
+        if let Some(result) = self.missing_namespace(change, syncs) {
             return Err(result.into());
         }
-        let kind = self.served_kind(it, syncs).await?;
-        if it.sync.is_live && self.is_in_another_cluster(it).await {
-            return Err(it
+        let kind = self.served_kind(change, syncs).await?;
+        if change.sync.is_live && self.is_in_another_cluster(change).await {
+            return Err(change
                 .not_checked(
                     CheckKind::DryRun,
                     "the Application was not found in this cluster",
                 )
                 .into());
         }
-        let mut before = it.before.clone();
-        let mut after = it.after.clone();
+        let mut before = change.before.clone();
+        let mut after = change.after.clone();
         // Validation is the same in any namespace, but needs one that exists.
-        let is_moved = !it.sync.is_here
+        let is_moved = !change.sync.is_here
             || kind.namespaced
                 && (namespace(&after).is_empty() || self.lacks_namespace(namespace(&after)));
         for version in [&mut before, &mut after]
@@ -121,19 +121,19 @@ impl Checker {
         // Immutable fields matter only for an update in place, so any other object is tried as a new one.
         // Argo CD recreates a binding whose role has changed.
         let method = if is_moved
-            || it.is_recreated()
-            || it.fate() == Fate::Left(LeftBecause::Unchanged)
-            || syncs.is_deleted_by_other(it)
+            || change.is_recreated()
+            || change.fate() == Fate::Left(LeftBecause::Unchanged)
+            || syncs.is_deleted_by_other(change)
             || !hook(&after).is_empty()
-            || it.sync.is_live && before.is_null()
-            || !it.sync.is_live && before["roleRef"] != after["roleRef"]
+            || change.sync.is_live && before.is_null()
+            || !change.sync.is_live && before["roleRef"] != after["roleRef"]
         {
             ApplyMethod::Create
-        } else if it.sync.is_live {
+        } else if change.sync.is_live {
             ApplyMethod::Edit
-        } else if it.has_option("Replace") {
+        } else if change.has_option("Replace") {
             ApplyMethod::Replace
-        } else if it.has_option("ServerSideApply") {
+        } else if change.has_option("ServerSideApply") {
             ApplyMethod::ServerSide
         } else {
             ApplyMethod::ClientSide
@@ -147,15 +147,15 @@ impl Checker {
         })
     }
 
-    fn missing_namespace(&self, it: Changed<'_>, syncs: &Syncs) -> Option<ObjectResult> {
-        let own = namespace(it.after);
+    fn missing_namespace(&self, change: Changed<'_>, syncs: &Syncs) -> Option<ObjectResult> {
+        let own = namespace(change.after);
         let is_namespaced = self
             .inventory
-            .api_kind(&it.object().kind)
+            .api_kind(&change.object().kind)
             .is_some_and(|kind| kind.namespaced);
-        if !it.sync.is_here
-            || it.sync.is_live
-            || !it.before.is_null()
+        if !change.sync.is_here
+            || change.sync.is_live
+            || !change.before.is_null()
             || !is_namespaced
             || !self.lacks_namespace(own)
             || syncs.creates_namespace(own)
@@ -171,14 +171,15 @@ impl Checker {
             .inventory
             .apps
             .iter()
-            .filter(|_| kind(it.after) == "Application");
+            .filter(|_| kind(change.after) == "Application");
         let usual: Vec<&str> = distinct(siblings.map(|app| app.namespace_there())).collect();
         if !usual.is_empty() {
             reason += &format!(". The other Applications are in {}", usual.join(" and "));
         }
         let repair = (usual.len() == 1).then(|| Repair::set(&["metadata", "namespace"], usual[0]));
         Some(
-            it.refused(CheckKind::DryRun, reason)
+            change
+                .refused(CheckKind::DryRun, reason)
                 .certain_if(!syncs.is_partial && self.has_server())
                 .at(FieldPath::of(&["metadata", "namespace"]))
                 .causing(causes::NAMESPACE_MISSING, repair),
@@ -186,63 +187,65 @@ impl Checker {
     }
 
     /// Whether the object is an Application that only an Argo CD API has.
-    async fn is_in_another_cluster(&self, it: Changed<'_>) -> bool {
+    async fn is_in_another_cluster(&self, change: Changed<'_>) -> bool {
         let is_from_api = self
             .inventory
             .apps
             .iter()
-            .any(|app| app.via == AppVia::Api && app.meta.name() == name(it.after));
+            .any(|app| app.via == AppVia::Api && app.meta.name() == name(change.after));
         let Some(reader) = self
             .reader
             .as_ref()
-            .filter(|_| is_from_api && kind(it.after) == "Application")
+            .filter(|_| is_from_api && kind(change.after) == "Application")
         else {
             return false;
         };
-        reader.uid(&it.object()).await.ok().flatten().as_deref()
-            != it.after["metadata"]["uid"].as_str()
+        reader.uid(&change.object()).await.ok().flatten().as_deref()
+            != change.after["metadata"]["uid"].as_str()
     }
 
-    async fn judge(&self, it: Changed<'_>, mut change: ManifestChange) -> Vec<ObjectResult> {
-        let (mut results, mut verdict) = (Vec::new(), self.send(&change).await);
+    async fn judge(&self, change: Changed<'_>, mut request: ManifestChange) -> Vec<ObjectResult> {
+        let (mut results, mut verdict) = (Vec::new(), self.send(&request).await);
         if let ApplyDryRun::UnknownFields(fields) = &verdict {
-            results.extend(self.dropped_fields(it, fields).await);
-            change.is_strict = false;
-            verdict = self.send(&change).await;
+            results.extend(self.dropped_fields(change, fields).await);
+            request.is_strict = false;
+            verdict = self.send(&request).await;
         }
         // Argo CD then sends the live values of the ignored fields.
-        let is_as_sent = !(it.has_option("RespectIgnoreDifferences")
-            && ignores_differences(&it.sync.app, it.after));
+        let is_as_sent = !(change.has_option("RespectIgnoreDifferences")
+            && ignores_differences(&change.sync.app, change.after));
         let result = match verdict {
             ApplyDryRun::Accepted(stored) => {
-                if let Some(found) = defaults::filled_in(it, &stored)
-                    && !self.ignores_everywhere(it).await
+                if let Some(found) = defaults::filled_in(change, &stored)
+                    && !self.ignores_everywhere(change).await
                 {
                     results.push(found);
                 }
-                it.result(
+                change.result(
                     CheckKind::DryRun,
                     Admission::Passed("the API server accepts the change".into()),
                 )
             }
             ApplyDryRun::NotRun(reason) | ApplyDryRun::NoResponse(reason) => {
-                it.not_checked(CheckKind::DryRun, reason)
+                change.not_checked(CheckKind::DryRun, reason)
             }
-            ApplyDryRun::Immutable => manifests::immutable(it, manifests::changed_immutable(it)),
-            ApplyDryRun::UnknownFields(fields) => it.refused(
+            ApplyDryRun::Immutable => {
+                manifests::immutable(change, manifests::changed_immutable(change))
+            }
+            ApplyDryRun::UnknownFields(fields) => change.refused(
                 CheckKind::DryRun,
                 format!("admission refuses the unknown field {}", fields.join(", ")),
             ),
             ApplyDryRun::Rejected(reason) => {
                 let unchanged = ManifestChange {
-                    after: change.before.clone(),
-                    ..change.clone()
+                    after: request.before.clone(),
+                    ..request.clone()
                 };
-                if !it.before.is_null()
-                    && !it.sync.is_live
+                if !change.before.is_null()
+                    && !change.sync.is_live
                     && self.send(&unchanged).await == ApplyDryRun::Rejected(reason.clone())
                 {
-                    it.not_checked(
+                    change.not_checked(
                         CheckKind::DryRun,
                         format!(
                             "it is refused with and without the change: {}",
@@ -251,9 +254,9 @@ impl Checker {
                     )
                 } else {
                     // A webhook or a quota may judge otherwise in the real namespace, or after the rest of the change.
-                    let is_in_place = namespace(&change.after) == namespace(it.after)
+                    let is_in_place = namespace(&request.after) == namespace(change.after)
                         && !reason.contains("not found");
-                    let prefix = if it.sync.is_live {
+                    let prefix = if change.sync.is_live {
                         ""
                     } else {
                         "the API server refuses it: "
@@ -261,13 +264,14 @@ impl Checker {
                     let is_invalid = !["denied", "forbidden"]
                         .iter()
                         .any(|word| reason.contains(word));
-                    it.refused(CheckKind::DryRun, format!("{prefix}{}", shortened(&reason)))
-                        .certain_if(is_in_place || is_invalid || it.sync.is_live)
+                    change
+                        .refused(CheckKind::DryRun, format!("{prefix}{}", shortened(&reason)))
+                        .certain_if(is_in_place || is_invalid || change.sync.is_live)
                 }
             }
         };
         results.push(
-            self.with_undeclared_field(it, result)
+            self.with_undeclared_field(change, result)
                 .await
                 .certain_if(is_as_sent),
         );
@@ -275,19 +279,19 @@ impl Checker {
     }
 
     /// Whether Argo CD's own settings ignore differences in the kind of an object.
-    async fn ignores_everywhere(&self, it: Changed<'_>) -> bool {
+    async fn ignores_everywhere(&self, change: Changed<'_>) -> bool {
         let settings = self
-            .argocd_settings(&it.sync.app, "argocd-cm")
+            .argocd_settings(&change.sync.app, "argocd-cm")
             .await
             .unwrap_or_default();
         let parameters = self
-            .argocd_settings(&it.sync.app, "argocd-cmd-params-cm")
+            .argocd_settings(&change.sync.app, "argocd-cmd-params-cm")
             .await
             .unwrap_or_default();
         settings[format!(
             "resource.customizations.ignoreDifferences.{}_{}",
-            group(it.after),
-            kind(it.after)
+            group(change.after),
+            kind(change.after)
         )]
         .is_string()
             || parameters["controller.diff.server.side"] == "true"

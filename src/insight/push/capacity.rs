@@ -16,16 +16,16 @@ const MAX_REPLICAS: i32 = 200;
 
 /// `versions` are the cluster before and after the change. Nodes come and go, so the result is a warning.
 pub(crate) fn unschedulable(
-    it: Changed<'_>,
+    change: Changed<'_>,
     live: &Inventory,
     versions: &BeforeAfter<Inventory>,
 ) -> Option<ObjectResult> {
     if live.nodes.is_empty() || live.why_not_read(Kind::Pod, "").is_some() {
         return None;
     }
-    let refusal = |version: &Inventory| refusal(live, &version.object(&it.object())?);
+    let refusal = |version: &Inventory| refusal(live, &version.object(&change.object())?);
     let reason = refusal(&versions.after).filter(|_| refusal(&versions.before).is_none())?;
-    Some(it.refused(CheckKind::Capacity, reason).warning())
+    Some(change.refused(CheckKind::Capacity, reason).warning())
 }
 
 fn refusal(live: &Inventory, object: &Object) -> Option<String> {

@@ -16,23 +16,23 @@ use crate::{
 };
 
 /// Compares a manifest with what the server would store.
-pub(crate) fn filled_in(it: Changed<'_>, stored: &Value) -> Option<ObjectResult> {
-    let asks_server = annotation(&it.sync.app, "argocd.argoproj.io/compare-options")
+pub(crate) fn filled_in(change: Changed<'_>, stored: &Value) -> Option<ObjectResult> {
+    let asks_server = annotation(&change.sync.app, "argocd.argoproj.io/compare-options")
         .contains("ServerSideDiff=true");
-    if !it.has_option("ServerSideApply")
-        || !is_custom(it.after)
-        || it.sync.is_live
-        || !hook(it.after).is_empty()
+    if !change.has_option("ServerSideApply")
+        || !is_custom(change.after)
+        || change.sync.is_live
+        || !hook(change.after).is_empty()
         || asks_server
     {
         return None;
     }
     let (known, mut added) = (
-        added_to_items(it.before, stored),
-        added_to_items(it.after, stored),
+        added_to_items(change.before, stored),
+        added_to_items(change.after, stored),
     );
     added.retain(|path| known.iter().all(|old| old.key_names() != path.key_names()));
-    added.retain(|path| !may_ignore_field(&it.sync.app, it.after, &path.key_names()));
+    added.retain(|path| !may_ignore_field(&change.sync.app, change.after, &path.key_names()));
     let mut item = added.first()?.clone();
     item.0.pop();
     let names: Vec<&str> =
@@ -49,7 +49,8 @@ pub(crate) fn filled_in(it: Changed<'_>, stored: &Value) -> Option<ObjectResult>
     });
     let repair = Repair::new("Write out the server's defaults", edits.collect());
     Some(
-        it.refused(CheckKind::DryRun, reason)
+        change
+            .refused(CheckKind::DryRun, reason)
             .warning()
             .at(item)
             .causing(causes::SYNC_CHANGES_NOTHING, Some(repair)),

@@ -56,14 +56,14 @@ const IMMUTABLE: [(&str, &[&str]); 6] = [
 ];
 
 /// Finds what keeps an object from being applied, where the server's own message would not say where.
-pub(crate) fn malformed(it: Changed<'_>) -> Option<ObjectResult> {
-    let known = wrong_types(it.before);
-    if let Some((path, problem)) = wrong_types(it.after)
+pub(crate) fn malformed(change: Changed<'_>) -> Option<ObjectResult> {
+    let known = wrong_types(change.before);
+    if let Some((path, problem)) = wrong_types(change.after)
         .into_iter()
         .find(|found| !known.contains(found))
     {
         let quoted = path
-            .get(it.after)
+            .get(change.after)
             .and_then(as_written)
             .map(|text| EditOp::Set(text.into()));
         let repair = quoted.map(|op| {
@@ -76,15 +76,16 @@ pub(crate) fn malformed(it: Changed<'_>) -> Option<ObjectResult> {
             )
         });
         return Some(
-            it.refused(CheckKind::Validation, format!("{path} {problem}"))
+            change
+                .refused(CheckKind::Validation, format!("{path} {problem}"))
                 .at(path)
                 .causing(causes::MANIFEST_REFUSED, repair),
         );
     }
     let is_large = |manifest: &Value| manifest.to_string().len() > MAX_ANNOTATION_BYTES;
-    (is_large(it.after) && !is_large(it.before) && !it.has_option("ServerSideApply") && !it.has_option("Replace")).then(|| {
+    (is_large(change.after) && !is_large(change.before) && !change.has_option("ServerSideApply") && !change.has_option("Replace")).then(|| {
         let reason = "it is too large for the annotation of a client-side apply (256 KiB). Add the sync option ServerSideApply=true";
-        it.refused(CheckKind::Validation, reason).at(FieldPath::default()).causing(causes::CRD_ANNOTATION_TOO_LONG, Some(Repair::server_side_apply()))
+        change.refused(CheckKind::Validation, reason).at(FieldPath::default()).causing(causes::CRD_ANNOTATION_TOO_LONG, Some(Repair::server_side_apply()))
     })
 }
 
@@ -206,10 +207,12 @@ fn selects_own_pods(manifest: &Value) -> bool {
 }
 
 /// Returns an immutable field that has another value. One that is only added may repeat a default.
-pub(crate) fn changed_immutable(it: Changed<'_>) -> Option<FieldPath> {
-    let (_, roots) = IMMUTABLE.iter().find(|(own, _)| it.object().kind == *own)?;
+pub(crate) fn changed_immutable(change: Changed<'_>) -> Option<FieldPath> {
+    let (_, roots) = IMMUTABLE
+        .iter()
+        .find(|(own, _)| change.object().kind == *own)?;
     let is_different = |(path, new): &(FieldPath, &Value)| {
-        let (written, old) = (path.to_string(), path.get(it.before));
+        let (written, old) = (path.to_string(), path.get(change.before));
         let size = |value: &Value| printed(value).parse::<Quantity>().ok();
         match old {
             Some(old) if written == "spec.resources.requests.storage" => size(new) < size(old),
@@ -219,20 +222,20 @@ pub(crate) fn changed_immutable(it: Changed<'_>) -> Option<FieldPath> {
                     && (size(old).is_none() || size(old) != size(new))
             }
             None => {
-                !it.before.is_null()
+                !change.before.is_null()
                     && roots.contains(&"spec.selector")
                     && written.starts_with("spec.selector")
             }
         }
     };
-    FieldPath::leaves(it.after)
+    FieldPath::leaves(change.after)
         .into_iter()
         .find(is_different)
         .map(|(path, _)| path)
 }
 
-pub(crate) fn immutable(it: Changed<'_>, field: Option<FieldPath>) -> ObjectResult {
-    let advice = match kind(it.after) {
+pub(crate) fn immutable(change: Changed<'_>, field: Option<FieldPath>) -> ObjectResult {
+    let advice = match kind(change.after) {
         "Job" => "Make the Job a hook, or give it the sync options Force=true,Replace=true",
         "PersistentVolumeClaim" | "PersistentVolume" => {
             "Keep the old value, or copy the data to a new volume"
@@ -242,12 +245,12 @@ pub(crate) fn immutable(it: Changed<'_>, field: Option<FieldPath>) -> ObjectResu
     let what = field
         .as_ref()
         .map_or_else(|| "a changed field".into(), ToString::to_string);
-    let result = it.refused(
+    let result = change.refused(
         CheckKind::Immutable,
         format!("{what} is immutable, so the sync fails while the object exists. {advice}"),
     );
-    let repair = (kind(it.after) == "Job").then(|| {
-        Repair::sync_options(it.after, "Force=true,Replace=true")
+    let repair = (kind(change.after) == "Job").then(|| {
+        Repair::sync_options(change.after, "Force=true,Replace=true")
             .noting("The Job is deleted and runs again, at this sync and at every later one.")
     });
     let result = result.causing(causes::IMMUTABLE_FIELD, repair);
@@ -258,9 +261,9 @@ pub(crate) fn immutable(it: Changed<'_>, field: Option<FieldPath>) -> ObjectResu
 }
 
 /// Finds an owner that was copied from another cluster, or from an object that has been replaced.
-pub(crate) fn stale_owner(it: Changed<'_>, inventory: &Inventory) -> Option<ObjectResult> {
-    let owners = &it.after["metadata"]["ownerReferences"];
-    if *owners == it.before["metadata"]["ownerReferences"] {
+pub(crate) fn stale_owner(change: Changed<'_>, inventory: &Inventory) -> Option<ObjectResult> {
+    let owners = &change.after["metadata"]["ownerReferences"];
+    if *owners == change.before["metadata"]["ownerReferences"] {
         return None;
     }
     let reference = |owner: &Value| {
@@ -270,7 +273,7 @@ pub(crate) fn stale_owner(it: Changed<'_>, inventory: &Inventory) -> Option<Obje
             if inventory.has_cluster_scoped(kind) {
                 ""
             } else {
-                namespace(it.after)
+                namespace(change.after)
             },
             text(&owner["name"]),
         )
@@ -286,7 +289,8 @@ pub(crate) fn stale_owner(it: Changed<'_>, inventory: &Inventory) -> Option<Obje
     {
         return None;
     }
-    let is_certain = it.sync.is_here && items(owners).iter().all(|owner| exists(owner).is_some());
+    let is_certain =
+        change.sync.is_here && items(owners).iter().all(|owner| exists(owner).is_some());
     let condition = if is_certain {
         format!("because no {owner} has")
     } else {
@@ -297,10 +301,11 @@ pub(crate) fn stale_owner(it: Changed<'_>, inventory: &Inventory) -> Option<Obje
     );
     let field = FieldPath::of(&["metadata", "ownerReferences"]);
     Some(
-        it.refused(CheckKind::Validation, reason)
+        change
+            .refused(CheckKind::Validation, reason)
             .certain_if(is_certain)
             .at(field.clone())
-            .causing(causes::STALE_OWNER, Repair::remove(it.after, field)),
+            .causing(causes::STALE_OWNER, Repair::remove(change.after, field)),
     )
 }
 

@@ -146,21 +146,21 @@ pub(crate) fn weigh(found: &Foreseen, syncs: &Syncs, has_cluster: bool) -> Optio
 
 /// Finds a workload that Argo CD waits for before it creates what the workload needs.
 pub(crate) fn needs_later_wave(
-    it: Changed<'_>,
+    change: Changed<'_>,
     syncs: &Syncs,
     BeforeAfter { before, after }: BeforeAfter<&Inventory>,
 ) -> Option<ObjectResult> {
-    let is_awaited = it.sync.is_here
-        && !it.sync.is_live
+    let is_awaited = change.sync.is_here
+        && !change.sync.is_live
         && matches!(
-            kind(it.after),
+            kind(change.after),
             "Deployment" | "StatefulSet" | "DaemonSet" | "Job"
         )
-        && it.after["spec"]["replicas"] != 0;
-    let needed = needs(&after.object(&it.object()).filter(|_| is_awaited)?);
-    let later = syncs
-        .changed()
-        .filter(|other| other.index == it.index && sync_order(other.after) > sync_order(it.after));
+        && change.after["spec"]["replicas"] != 0;
+    let needed = needs(&after.object(&change.object()).filter(|_| is_awaited)?);
+    let later = syncs.changed().filter(|other| {
+        other.index == change.index && sync_order(other.after) > sync_order(change.after)
+    });
     let mut made = later.map(|other| {
         (
             owned_secret(other.after).unwrap_or_else(|| other.object()),
@@ -171,18 +171,19 @@ pub(crate) fn needs_later_wave(
         needed.iter().any(|(_, one)| one == made) && before.exists(made).is_absent()
     })?;
     Some(
-        it.refused(
-            CheckKind::Diagnosis,
-            format!(
-                "{} needs {}, which comes in a later phase or wave, so the sync waits for ever",
-                label(&it.object()),
-                label(&late)
+        change
+            .refused(
+                CheckKind::Diagnosis,
+                format!(
+                    "{} needs {}, which comes in a later phase or wave, so the sync waits for ever",
+                    label(&change.object()),
+                    label(&late)
+                ),
+            )
+            .causing(
+                causes::NEEDED_IN_LATER_WAVE,
+                (phase == sync_order(change.after).0).then(|| Repair::wave(wave)),
             ),
-        )
-        .causing(
-            causes::NEEDED_IN_LATER_WAVE,
-            (phase == sync_order(it.after).0).then(|| Repair::wave(wave)),
-        ),
     )
 }
 
@@ -198,8 +199,8 @@ fn names(text: &str, wanted: &str) -> bool {
 }
 
 /// Whether a built-in object asks a controller for another: a certificate, a PVC, or a copy in other namespaces.
-fn is_requested_by(it: Changed<'_>, missing: &ObjectRef) -> bool {
-    let (manifest, wanted) = (it.after, &*missing.key.name);
+fn is_requested_by(change: Changed<'_>, missing: &ObjectRef) -> bool {
+    let (manifest, wanted) = (change.after, &*missing.key.name);
     let annotations = || {
         manifest["metadata"]["annotations"]
             .as_object()
