@@ -43,6 +43,8 @@ const FRAME: Duration = Duration::from_millis(16);
 /// Pause after a frame before the next unprompted one, as a multiple of the drawing time. It keeps
 /// drawing to a small share of a core, whatever the screen size and update rate.
 const DRAW_PAUSE_FACTOR: u32 = 60;
+/// The same while the user is idle.
+const IDLE_DRAW_PAUSE_FACTOR: u32 = 180;
 /// Maximum of that pause. A frame also takes long when the connection to the terminal stalls.
 const MAX_DRAW_PAUSE: Duration = Duration::from_secs(2);
 /// Interval between two jobs for the totals, as a multiple of the time that the last one took.
@@ -113,7 +115,7 @@ pub(crate) async fn run_linked(
         }
         let next_totals = pace.update_totals(app, &link);
         if dirty && (at_once || Instant::now() >= pace.next) {
-            match pace.draw(app, &mut display) {
+            match pace.draw(app, &mut display, pressed.elapsed() > IDLE_AFTER) {
                 Err(_) if input::is_closed() => return Ok(None),
                 drawn => drawn?,
             }
@@ -223,19 +225,24 @@ impl Pace {
         self.totals_sent + interval
     }
 
-    fn draw(&mut self, app: &mut App, display: &mut Display) -> io::Result<()> {
+    fn draw(&mut self, app: &mut App, display: &mut Display, is_idle: bool) -> io::Result<()> {
         let began = Instant::now();
         app.refill();
         display.draw(|frame| masked_view(app, frame))?;
         self.drawn = Instant::now();
-        self.next = began + draw_pause(self.drawn - began);
+        self.next = began + draw_pause(self.drawn - began, is_idle);
         Ok(())
     }
 }
 
 /// Returns the time from the start of a frame to the next unprompted one.
-fn draw_pause(took: Duration) -> Duration {
-    (took * DRAW_PAUSE_FACTOR).clamp(FRAME, took + MAX_DRAW_PAUSE)
+fn draw_pause(took: Duration, is_idle: bool) -> Duration {
+    let factor = if is_idle {
+        IDLE_DRAW_PAUSE_FACTOR
+    } else {
+        DRAW_PAUSE_FACTOR
+    };
+    (took * factor).clamp(FRAME, took + MAX_DRAW_PAUSE)
 }
 
 /// Filters the terminal's background response out of the input and applies the matching theme.
@@ -312,7 +319,13 @@ mod tests {
 
     #[test]
     fn one_stalled_frame_does_not_freeze_the_screen() {
-        let pause = |millis| draw_pause(Duration::from_millis(millis)).as_millis();
+        let pause = |millis| draw_pause(Duration::from_millis(millis), false).as_millis();
         assert_eq!([pause(0), pause(5), pause(3000)], [16, 300, 5000]);
+    }
+
+    #[test]
+    fn an_idle_user_gets_fewer_frames() {
+        let pause = |millis| draw_pause(Duration::from_millis(millis), true).as_millis();
+        assert_eq!([pause(2), pause(50)], [360, 2050]);
     }
 }
