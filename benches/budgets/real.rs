@@ -1,17 +1,18 @@
 //! Benchmarks on the real control plane in `KUBECONFIG`. The budgets are for 300 and for 10,000 pods.
 
 use std::{
+    io::Write,
     path::Path,
-    process::Command,
+    process::{Command, Stdio},
     time::{Duration, Instant},
 };
 
-use http_body_util::BodyExt;
 use redbutton::{domain::Kind, sources::kube::read_list};
+use secrecy::ExposeSecret;
 
 use crate::{
     PODS,
-    cluster::{JSON, PROTOBUF, client, get},
+    cluster::{PROTOBUF, client, get},
     console::{Console, IDLE, SETTLED, start},
     process::run,
     results::{Relative, ResultTable, median, percentile},
@@ -82,7 +83,7 @@ fn large_cluster(table: &mut ResultTable, folder: &Path, pods: usize) {
         diagnosis_memory = diagnosis_memory.max(diagnosis.peak_memory);
     }
     let list = percentile(&mut lists, 50);
-    table.time("the JSON list of all pods", list, None);
+    table.time("curl, the JSON list of all pods", list, None);
     // The pods of CronJobs come and go.
     let (_, full) = start(folder, pods - pods / 100);
     for (name, took, budget) in [
@@ -92,7 +93,7 @@ fn large_cluster(table: &mut ResultTable, folder: &Path, pods: usize) {
     ] {
         table.time(name, took, None);
         table.number(
-            "the same, × the JSON list",
+            "the same, × curl",
             took.div_duration_f64(list),
             "×",
             Some(budget),
@@ -113,31 +114,32 @@ fn large_cluster(table: &mut ResultTable, folder: &Path, pods: usize) {
     );
 }
 
-/// Runs `work` with a plain client.
-fn with_client<T>(folder: &Path, work: impl AsyncFnOnce(kube::Client) -> T) -> T {
-    let runtime = tokio::runtime::Runtime::new().unwrap();
-    let kubeconfig = kube::config::Kubeconfig::read_from(folder.join("kubeconfig")).unwrap();
-    runtime.block_on(async { work(client(kubeconfig).await).await })
-}
-
-/// Returns the time that a plain client needs to list all pods, uncompressed, from the server's
-/// watch cache.
+/// Returns the time that curl needs to list all pods as JSON, uncompressed, from the server's watch
+/// cache. The kubeconfig must have a token.
 fn whole_list(folder: &Path) -> Duration {
-    with_client(folder, async |client| {
-        get(&client, "/version", JSON).await;
-        let began = Instant::now();
-        let request = http::Request::get(ALL_PODS).body(kube::client::Body::empty());
-        let mut response = client.send(request.unwrap()).await.unwrap();
-        assert!(response.status().is_success());
-        while response.frame().await.transpose().unwrap().is_some() {}
-        began.elapsed()
-    })
+    let kubeconfig = kube::config::Kubeconfig::read_from(folder.join("kubeconfig")).unwrap();
+    let cluster = kubeconfig.clusters[0].cluster.as_ref().unwrap();
+    let user = kubeconfig.auth_infos[0].auth_info.as_ref().unwrap();
+    let token = user.token.as_ref().expect("a kubeconfig with a token");
+    let began = Instant::now();
+    let mut curl = Command::new("curl")
+        .args(["--silent", "--fail", "--insecure", "--header", "@-"])
+        .arg(format!("{}{ALL_PODS}", cluster.server.as_ref().unwrap()))
+        .stdin(Stdio::piped())
+        .stdout(Stdio::null())
+        .spawn()
+        .unwrap();
+    let mut headers = curl.stdin.take().unwrap();
+    writeln!(headers, "Authorization: Bearer {}", token.expose_secret()).unwrap();
+    drop(headers);
+    assert!(curl.wait().unwrap().success());
+    began.elapsed()
 }
 
 fn pod_count(folder: &Path) -> usize {
-    let body = with_client(folder, async |client| {
-        get(&client, ALL_PODS, PROTOBUF).await
-    });
+    let runtime = tokio::runtime::Runtime::new().unwrap();
+    let kubeconfig = kube::config::Kubeconfig::read_from(folder.join("kubeconfig")).unwrap();
+    let body = runtime.block_on(async { get(&client(kubeconfig).await, ALL_PODS, PROTOBUF).await });
     read_list(Kind::Pod, true, body).unwrap().len()
 }
 
