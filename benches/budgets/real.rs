@@ -124,6 +124,8 @@ fn whole_list(folder: &Path) -> Duration {
     let began = Instant::now();
     let mut curl = Command::new("curl")
         .args(["--silent", "--fail", "--insecure", "--header", "@-"])
+        // For curl's own user agent, the server indents the JSON, which takes twice as long.
+        .args(["--user-agent", "budgets"])
         .arg(format!("{}{ALL_PODS}", cluster.server.as_ref().unwrap()))
         .stdin(Stdio::piped())
         .stdout(Stdio::null())
