@@ -31,13 +31,14 @@ impl FilterCache {
     /// Forgets the rows that have changed.
     pub(in crate::tui::table) fn apply(&mut self, diff: &Diff) {
         diff.apply_to_cache(&mut self.results);
-        diff.apply_to_cache(&mut self.texts.texts);
+        diff.apply_to_cache(&mut self.texts.spans);
     }
 
     /// Makes room for `len` rows, and forgets the results that do not hold for these terms.
     pub(super) fn prepare(&mut self, len: usize, terms: &[Term], stamp: &dyn Fn(usize) -> Stamp) {
         self.results.resize(len, Results::default());
-        self.texts.texts.resize_with(len, || None);
+        self.texts.spans.resize(len, None);
+        self.texts.compact_if_sparse();
         let keys: Vec<TermKey> = terms.iter().map(|term| TermKey::of(term, stamp)).collect();
         // the bits whose matches, and whose misses, stay true
         let (mut matches, mut misses) = (0, 0);
@@ -120,24 +121,33 @@ pub(super) const fn fuzzy_bit(index: usize) -> u32 {
 /// cell, which is too slow to repeat for every row on every key.
 #[derive(Default)]
 pub(super) struct SearchTexts {
-    texts: Vec<Option<SearchText>>,
-    /// The buffer in which a text is built.
+    /// The place of each row's text in `buffer`.
+    spans: Vec<Option<Span>>,
+    /// The texts of all rows, and the former texts of rows that have changed. A key reads them all,
+    /// which is much faster from one block of memory.
     buffer: String,
 }
 
-/// The searched cells of one row.
-pub(super) struct SearchText {
-    /// The name columns, then the others.
-    text: Box<str>,
+/// The place of one row's text: the name columns, then the others.
+#[derive(Clone, Copy)]
+struct Span {
+    start: usize,
     names_end: usize,
+    end: usize,
+}
+
+/// The searched cells of one row.
+pub(super) struct SearchText<'a> {
+    names: &'a str,
+    others: &'a str,
 }
 
 impl SearchTexts {
     /// Returns the text of a row, which is built on first use.
-    pub(super) fn of(&mut self, row: u32, columns: &[Column], cells: &dyn Cells) -> &SearchText {
+    pub(super) fn of(&mut self, row: u32, columns: &[Column], cells: &dyn Cells) -> SearchText<'_> {
         let buffer = &mut self.buffer;
-        self.texts[row as usize].get_or_insert_with(|| {
-            buffer.clear();
+        let span = self.spans[row as usize].get_or_insert_with(|| {
+            let start = buffer.len();
             let mut append = |names: bool| {
                 let is_wanted =
                     |at: &usize| columns[*at].is_searched() && columns[*at].names == names;
@@ -152,19 +162,49 @@ impl SearchTexts {
                 buffer.len()
             };
             let names_end = append(true);
-            append(false);
-            buffer.make_ascii_lowercase();
-            let text = buffer.as_str().into();
-            SearchText { text, names_end }
-        })
+            let end = append(false);
+            buffer[start..].make_ascii_lowercase();
+            Span {
+                start,
+                names_end,
+                end,
+            }
+        });
+        SearchText {
+            names: &buffer[span.start..span.names_end],
+            others: &buffer[span.names_end..span.end],
+        }
+    }
+
+    /// Drops the former texts once they take more room than the present ones.
+    fn compact_if_sparse(&mut self) {
+        let used: usize = self
+            .spans
+            .iter()
+            .flatten()
+            .map(|span| span.end - span.start)
+            .sum();
+        if self.buffer.len() <= 2 * used {
+            return;
+        }
+        let mut compact = String::with_capacity(used);
+        for span in self.spans.iter_mut().flatten() {
+            let start = compact.len();
+            compact.push_str(&self.buffer[span.start..span.end]);
+            *span = Span {
+                start,
+                names_end: start + (span.names_end - span.start),
+                end: compact.len(),
+            };
+        }
+        self.buffer = compact;
     }
 }
 
-impl SearchText {
+impl SearchText<'_> {
     /// Whether a needle is in a name or, if `names` is false, in another cell.
     pub(super) fn has(&self, names: bool, needle: &Needle) -> bool {
-        let (in_names, in_others) = self.text.split_at(self.names_end);
-        let text = if names { in_names } else { in_others };
+        let text = if names { self.names } else { self.others };
         text.contains(&needle.lowercase)
             || needle.expression.as_ref().is_some_and(|expression| {
                 let mut cells = text.split_terminator(SEPARATOR);
@@ -174,10 +214,34 @@ impl SearchText {
 
     /// Whether a name may match a word fuzzily. That needs the word's letters in the same order.
     pub(super) fn may_resemble(&self, word: &str) -> bool {
-        let names = &self.text[..self.names_end];
-        let mut rest = names.bytes();
+        let mut rest = self.names.bytes();
         let mut letters = word.bytes().filter(u8::is_ascii_alphanumeric);
         // a letter also matches its accented forms
-        !names.is_ascii() || letters.all(|letter| rest.any(|other| other == letter))
+        !self.names.is_ascii() || letters.all(|letter| rest.any(|other| other == letter))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn former_texts_are_dropped_and_present_ones_keep_their_parts() {
+        let span = |start, names_end, end| {
+            Some(Span {
+                start,
+                names_end,
+                end,
+            })
+        };
+        let mut texts = SearchTexts {
+            buffer: "a text that has changed;web;ready;db;é;".into(),
+            spans: vec![span(34, 37, 40), None, span(24, 28, 34)],
+        };
+        texts.compact_if_sparse();
+        assert_eq!(texts.buffer, "db;é;web;ready;");
+        let spans = texts.spans.iter().flatten();
+        let names = spans.map(|span| &texts.buffer[span.start..span.names_end]);
+        assert_eq!(Vec::from_iter(names), ["db;", "web;"]);
     }
 }
