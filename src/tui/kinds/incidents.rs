@@ -34,9 +34,12 @@ pub(crate) fn namespace_of(object: &ObjectRef) -> &str {
 
 /// Whether an incident concerns or blocks anything in a namespace.
 pub(crate) fn concerns(incident: &Incident, namespace: Option<&str>) -> bool {
+    if namespace.is_none() {
+        return true;
+    }
     let roots = [&incident.subject, &incident.root].into_iter();
     let mut all = roots.chain(incident.held_up());
-    namespace.is_none() || all.any(|object| is_in(namespace, namespace_of(object)))
+    all.any(|object| is_in(namespace, namespace_of(object)))
 }
 
 pub(super) static INCIDENTS: TableSpec<Incident> = TableSpec {

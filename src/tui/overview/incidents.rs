@@ -193,9 +193,13 @@ pub(in crate::tui) fn counts(app: &App) -> Option<(usize, usize)> {
 fn counts_in(app: &App, only: Option<&str>) -> Option<(usize, usize)> {
     let (broken, all) = match &app.scans.found {
         Some(survey) => {
-            let all = || incidents_in(app, survey, only);
-            let broken = all().filter(|incident| incident.severity == Severity::Critical);
-            (broken.count(), all().count())
+            let mut broken = 0;
+            let mut all = 0;
+            for incident in incidents_in(app, survey, only) {
+                broken += usize::from(incident.severity == Severity::Critical);
+                all += 1;
+            }
+            (broken, all)
         }
         // symptoms are not yet grouped into incidents: one problem would be counted many times
         None if !app.inventory.pods.is_empty() => return None,

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use rustc_hash::FxHashMap;
+
 use super::{
     episode::{Episode, is_data_at_risk, lasting},
     log::IncidentLog,
@@ -84,13 +86,8 @@ impl Episode {
             && whole.blocks(self)
     }
 
-    /// Takes over since when it has been held back.
-    fn continue_held(&mut self, held: &[Self]) {
-        let same = held.iter().find(|earlier| earlier.id == self.id);
-        let related = || held.iter().find(|earlier| earlier.is_related(self));
-        let Some(earlier) = same.or_else(related) else {
-            return;
-        };
+    /// Takes over since when an earlier episode has been held back.
+    fn continue_held(&mut self, earlier: &Self) {
         self.noticed = earlier.noticed;
         self.began = self.began.min(earlier.began);
         let urgency = |episode: &Self| episode.tracking.urgent.map(|(urgency, _)| urgency);
@@ -102,6 +99,50 @@ impl Episode {
     fn is_recent(&self, now: Time) -> bool {
         self.ended
             .is_none_or(|at| seconds_between(at, now) < ECHO_SECS)
+    }
+}
+
+/// The episodes that were held back, indexed for a scan with hundreds of incidents.
+struct HeldEpisodes<'a> {
+    all: &'a [Episode],
+    /// The first position of each ID.
+    by_id: FxHashMap<&'a str, usize>,
+    /// The first position of each root and subject, among the episodes that are not about nodes.
+    by_object: FxHashMap<&'a [String; 3], usize>,
+}
+
+impl<'a> HeldEpisodes<'a> {
+    fn new(all: &'a [Episode]) -> Self {
+        let mut by_id = FxHashMap::default();
+        let mut by_object = FxHashMap::default();
+        for (at, episode) in all.iter().enumerate() {
+            by_id.entry(episode.id.as_str()).or_insert(at);
+            if episode.nodes.is_empty() {
+                for object in &episode.objects {
+                    by_object.entry(object).or_insert(at);
+                }
+            }
+        }
+        Self {
+            all,
+            by_id,
+            by_object,
+        }
+    }
+
+    /// Returns the episode with the ID of `next`, or else the first that [is related](Episode::is_related).
+    fn continued_by(&self, next: &Episode) -> Option<&'a Episode> {
+        if let Some(at) = self.by_id.get(next.id.as_str()) {
+            return Some(&self.all[*at]);
+        }
+        if !next.nodes.is_empty() {
+            return self.all.iter().find(|earlier| earlier.is_related(next));
+        }
+        let related = next
+            .objects
+            .iter()
+            .filter_map(|object| self.by_object.get(object));
+        Some(&self.all[*related.min()?])
     }
 }
 
@@ -117,9 +158,12 @@ impl IncidentLog {
     ) {
         let mut found = self.current(scan, inventory, profile, now);
         let held = std::mem::take(&mut self.held);
-        found
-            .values_mut()
-            .for_each(|next| next.continue_held(&held));
+        let held = HeldEpisodes::new(&held);
+        for next in found.values_mut() {
+            if let Some(earlier) = held.continued_by(next) {
+                next.continue_held(earlier);
+            }
+        }
         if !is_first {
             self.hold_rebinds(&mut found, now);
         }
