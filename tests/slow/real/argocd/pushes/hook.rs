@@ -173,6 +173,8 @@ async fn the_check_claims_no_failure_or_loss_that_is_not_certain() {
         json!({"spec": {"syncPolicy": {"automated": {"selfHeal": false}}}}),
     )
     .await;
+    // Until the controller has seen that, it would take the option back.
+    site.settle().await;
     argo.patch(&format!("{APPS}/undo-old"), options).await;
     let labels = json!({"app": "controller"});
     let template = json!({"metadata": {"labels": labels}, "spec": pod_spec()});
@@ -182,6 +184,9 @@ async fn the_check_claims_no_failure_or_loss_that_is_not_certain() {
         .create("/apis/apps/v1/namespaces/argocd/statefulsets", controller)
         .await;
     let report = site.check("admin").await;
+    let app = argo.get(&format!("{APPS}/undo-old")).await.unwrap();
+    let live_options = &app["spec"]["syncPolicy"]["syncOptions"];
+    assert_eq!(*live_options, json!(["Delete=false"]));
     assert!(stopped_for(&report).is_empty(), "{report:#}");
     assert!(
         report["not_checked"]
