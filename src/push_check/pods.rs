@@ -198,7 +198,8 @@ impl Checker {
         grants: &[&Value],
         future: &Inventory,
     ) -> ObjectResult {
-        let (within, originals) = (namespace(change.after), pods.clone());
+        let within = namespace(change.after);
+        let originals = pods.clone();
         // The review sees neither a pod's annotations nor a grant that is still to come.
         let can_review = grants.is_empty()
             && !self.lacks_namespace(within)

@@ -167,12 +167,11 @@ impl Checker {
             Some(_) => return None,
             None => format!("its namespace {own} does not exist, and nothing creates it"),
         };
-        let siblings = self
-            .inventory
-            .apps
-            .iter()
-            .filter(|_| kind(change.after) == "Application");
-        let usual: Vec<&str> = distinct(siblings.map(|app| app.namespace_there())).collect();
+        let mut usual: Vec<&str> = Vec::new();
+        if kind(change.after) == "Application" {
+            let siblings = self.inventory.apps.iter();
+            usual.extend(distinct(siblings.map(|app| app.namespace_there())));
+        }
         if !usual.is_empty() {
             reason += &format!(". The other Applications are in {}", usual.join(" and "));
         }
@@ -193,11 +192,10 @@ impl Checker {
             .apps
             .iter()
             .any(|app| app.via == AppVia::Api && app.meta.name() == name(change.after));
-        let Some(reader) = self
-            .reader
-            .as_ref()
-            .filter(|_| is_from_api && kind(change.after) == "Application")
-        else {
+        if !is_from_api || kind(change.after) != "Application" {
+            return false;
+        }
+        let Some(reader) = &self.reader else {
             return false;
         };
         reader.uid(&change.object()).await.ok().flatten().as_deref()
@@ -205,7 +203,8 @@ impl Checker {
     }
 
     async fn judge(&self, change: Changed<'_>, mut request: ManifestChange) -> Vec<ObjectResult> {
-        let (mut results, mut verdict) = (Vec::new(), self.send(&request).await);
+        let mut results = Vec::new();
+        let mut verdict = self.send(&request).await;
         if let ApplyDryRun::UnknownFields(fields) = &verdict {
             results.extend(self.dropped_fields(change, fields).await);
             request.is_strict = false;

@@ -24,7 +24,10 @@ pub(crate) fn unschedulable(
         return None;
     }
     let refusal = |version: &Inventory| refusal(live, &version.object(&change.object())?);
-    let reason = refusal(&versions.after).filter(|_| refusal(&versions.before).is_none())?;
+    let reason = refusal(&versions.after)?;
+    if refusal(&versions.before).is_some() {
+        return None;
+    }
     Some(change.refused(CheckKind::Capacity, reason).warning())
 }
 

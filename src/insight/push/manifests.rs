@@ -212,7 +212,8 @@ pub(crate) fn changed_immutable(change: Changed<'_>) -> Option<FieldPath> {
         .iter()
         .find(|(own, _)| change.object().kind == *own)?;
     let is_different = |(path, new): &(FieldPath, &Value)| {
-        let (written, old) = (path.to_string(), path.get(change.before));
+        let written = path.to_string();
+        let old = path.get(change.before);
         let size = |value: &Value| printed(value).parse::<Quantity>().ok();
         match old {
             Some(old) if written == "spec.resources.requests.storage" => size(new) < size(old),

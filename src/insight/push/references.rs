@@ -157,7 +157,10 @@ pub(crate) fn needs_later_wave(
             "Deployment" | "StatefulSet" | "DaemonSet" | "Job"
         )
         && change.after["spec"]["replicas"] != 0;
-    let needed = needs(&after.object(&change.object()).filter(|_| is_awaited)?);
+    if !is_awaited {
+        return None;
+    }
+    let needed = needs(&after.object(&change.object())?);
     let later = syncs.changed().filter(|other| {
         other.index == change.index && sync_order(other.after) > sync_order(change.after)
     });
@@ -200,7 +203,8 @@ fn names(text: &str, wanted: &str) -> bool {
 
 /// Whether a built-in object asks a controller for another: a certificate, a PVC, or a copy in other namespaces.
 fn is_requested_by(change: Changed<'_>, missing: &ObjectRef) -> bool {
-    let (manifest, wanted) = (change.after, &*missing.key.name);
+    let manifest = change.after;
+    let wanted = &*missing.key.name;
     let annotations = || {
         manifest["metadata"]["annotations"]
             .as_object()
