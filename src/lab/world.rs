@@ -205,7 +205,7 @@ impl World {
             return Err(WriteError::NotFound);
         };
         let is_namespace = object["kind"] == "Namespace";
-        if kind.group == "apps"
+        if kind.has_generation()
             && object["spec"].is_object()
             && object["metadata"]["generation"].is_null()
         {
@@ -537,5 +537,18 @@ mod tests {
         assert!(is_expired("ConfigMap") && !is_expired("Service"));
         world.compact();
         assert!(is_expired("Service"));
+    }
+
+    #[test]
+    fn the_generation_of_a_custom_resource_counts_the_changes_to_its_spec() {
+        const VM: &str = "VirtualMachine";
+        let world = World::default();
+        let vm = json!({"kind": VM, "metadata": {"namespace": "a", "name": "b"}, "spec": {}});
+        world.create(vm, "").unwrap();
+        let generation = || world.find(VM, "a", "b").unwrap()["metadata"]["generation"].as_i64();
+        world.edit(VM, "a", "b", |vm| vm["status"]["ready"] = json!(true));
+        assert_eq!(generation(), Some(1));
+        world.edit(VM, "a", "b", |vm| vm["spec"]["running"] = json!(true));
+        assert_eq!(generation(), Some(2));
     }
 }

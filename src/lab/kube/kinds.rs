@@ -594,6 +594,18 @@ pub(crate) fn of_kind(kind: &str) -> Option<&'static ServedKind> {
 }
 
 impl ServedKind {
+    /// Whether the API server counts the changes to its spec. It does for every custom resource.
+    pub(crate) fn has_generation(&self) -> bool {
+        !matches!(
+            self.group,
+            "" | "apiregistration.k8s.io"
+                | "autoscaling"
+                | "certificates.k8s.io"
+                | "coordination.k8s.io"
+                | "storage.k8s.io"
+        )
+    }
+
     /// Returns `group/version`, or `v1` for the core group.
     #[must_use]
     pub(crate) fn api_version(&self) -> String {

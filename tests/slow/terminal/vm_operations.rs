@@ -85,6 +85,10 @@ fn cancel_a_migration(session: &mut Session) {
         "cancel the migration",
         "delete the migration",
     );
+    // KubeVirt writes the status of a migrating VM at any time, which is no edit.
+    session.screen.read_dialog();
+    let status = json!({"status": {"desiredGeneration": 1}});
+    session.patch(&format!("{VMS}/ferry/status"), &status);
     let (dialog, outcome) = confirm(session);
     assert_has(
         &dialog,
