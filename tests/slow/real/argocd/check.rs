@@ -16,6 +16,7 @@ use crate::{
 /// A file, a text in it, and what replaces that text. `NN` stands for the number of the round.
 type Edit = (&'static str, &'static str, &'static str);
 
+const PVS: &str = "/api/v1/persistentvolumes";
 const WIDGET_FILE: &str = "shop/widget.yaml";
 const WIDGET: &str =
     "apiVersion: example.com/v1\nkind: Widget\nmetadata: {name: one}\nspec: {size: 1}\n";
@@ -167,4 +168,61 @@ async fn argo_cd_agrees_with_the_hook_on_seeded_commits() {
         soak::size([3, 0, 4], [8, 2, 9]),
         "passed, warned and stopped"
     );
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_check_warns_that_a_revert_does_not_bring_back_a_kept_volume() {
+    const PVC_FILE: &str = "shop/pvc.json";
+    let Some(argo) = ArgoCd::start().await else {
+        return;
+    };
+    let volume = json!({"metadata": {"name": "kept"}, "spec": {
+        "capacity": {"storage": "1Gi"},
+        "accessModes": ["ReadWriteOnce"],
+        "persistentVolumeReclaimPolicy": "Retain",
+        "csi": {"driver": "csi.example", "volumeHandle": "kept"},
+    }});
+    argo.cluster.create(PVS, volume).await;
+    let pvc = json!({"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "data"}, "spec": {
+        "accessModes": ["ReadWriteOnce"],
+        "resources": {"requests": {"storage": "1Gi"}},
+        "storageClassName": "",
+        "volumeName": "kept",
+    }});
+    let files = [(WEB_FILE, WEB), (PVC_FILE, &pvc.to_string())];
+    let app = TestApp::with_files(&argo, "shop", "shop", &files).await;
+    until_phase(&argo, "kept", "Bound").await;
+    app.set_auto_sync(json!({"prune": true})).await;
+    app.push_removal(PVC_FILE);
+    app.git(&["push", "origin", "main"]);
+    app.refresh().await;
+    until_phase(&argo, "kept", "Released").await;
+
+    app.git(&["revert", "--no-edit", "HEAD"]);
+    let home = tempfile::tempdir().unwrap();
+    let program = env!("CARGO_BIN_EXE_redbutton");
+    let words = [program, "check", "--request-timeout=120"];
+    let checked = run(&argo, &app, home.path(), &words);
+    let warning = "it stays Pending until you run `redbutton volumes rebind shop/data`";
+    assert!(checked.stdout.contains(warning), "{checked:?}");
+    assert_eq!(checked.code, 1, "{checked:?}");
+
+    app.git(&["push", "origin", "main"]);
+    app.refresh().await;
+    until("the refusal to bind", async || {
+        let events = argo.get("/api/v1/namespaces/shop/events").await.unwrap();
+        let events = events.to_string();
+        let is_refused = events.contains("already bound to a different claim");
+        is_refused.then_some(()).ok_or(events)
+    })
+    .await;
+}
+
+async fn until_phase(argo: &ArgoCd, volume: &str, phase: &str) {
+    until(phase, async || {
+        let status = argo.get(&format!("{PVS}/{volume}")).await.unwrap()["status"].take();
+        let is_reached = status["phase"] == phase;
+        is_reached.then_some(()).ok_or_else(|| status.to_string())
+    })
+    .await;
 }
