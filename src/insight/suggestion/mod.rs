@@ -196,6 +196,8 @@ pub(crate) enum EditStatus {
         diff: String,
         /// A line for each check, note and blocker.
         checks: Vec<String>,
+        /// The names of the checks that did not run.
+        not_run: Vec<String>,
     },
     /// The checks could not run, for example because there is no checkout.
     NotChecked {
@@ -209,7 +211,10 @@ pub(crate) enum EditStatus {
 impl EditStatus {
     pub(crate) fn label(&self) -> String {
         match self {
-            Self::Passed { .. } => "no check of `fix` failed".into(),
+            Self::Passed { not_run, .. } if not_run.is_empty() => "no check of `fix` failed".into(),
+            Self::Passed { not_run, .. } => {
+                format!("checked in part; not run: {}", not_run.join(", "))
+            }
             Self::NotChecked { reason } => format!("not checked: {reason}"),
             Self::Rejected { reason } => format!("rejected: {reason}"),
         }

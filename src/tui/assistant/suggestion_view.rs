@@ -132,9 +132,9 @@ fn edits(theme: &Theme, question: &Question, suggestion: &Suggestion) -> Vec<Ite
     for edit in &suggestion.edits {
         let offer = edit.proposal.as_ref().map(Offer::Edit);
         let is_selected = offer.is_some() && offer == question.selected();
-        let (sign, style) = match edit.status {
-            EditStatus::Passed { .. } => ("●", theme.good()),
-            EditStatus::NotChecked { .. } => ("?", theme.warning()),
+        let (sign, style) = match &edit.status {
+            EditStatus::Passed { not_run, .. } if not_run.is_empty() => ("●", theme.good()),
+            EditStatus::Passed { .. } | EditStatus::NotChecked { .. } => ("?", theme.warning()),
             EditStatus::Rejected { .. } => ("✖", theme.broken()),
         };
         let change = format!("{}: {}", edit.object, edit.changes.join("; "));

@@ -1,7 +1,7 @@
 //! Puts each claim of an answer through its check. Nothing is run or written.
 
 use crate::{
-    domain::ObjectRef,
+    domain::{ObjectRef, distinct},
     fix::{FixError, Fixer},
     gitops::SourceError,
     insight::{
@@ -201,9 +201,11 @@ fn passed(
     let notes = proposal.notes.iter().chain(&patch.notes);
     let notes = notes.map(|note| format!("Note: {note}"));
     let blockers = patch.blockers.iter().map(|why| format!("Blocked: {why}"));
+    let not_run = patch.checks.iter().filter(|check| !check.ran);
     EditStatus::Passed {
         diff: patch.diff(),
         checks: checks.chain(notes).chain(blockers).collect(),
+        not_run: distinct(not_run.map(|check| check.name.clone())).collect(),
     }
 }
 

@@ -121,6 +121,9 @@ fn edits_pass_the_checks_of_fix_and_are_not_written() {
         "{edits:#}"
     );
     assert!(edits[0]["diff"].as_str().unwrap().contains("+  MODE: safe"));
+    // A dump has no server to ask.
+    let not_run = edits[0]["not_run"].to_string();
+    assert!(not_run.contains("server-side dry run"), "{edits:#}");
     assert_eq!(repository.git(&["status", "--porcelain"]), "");
     assert_eq!(ask(model.config())[0]["status"], "not_checked");
 }

@@ -56,7 +56,7 @@ pub(super) fn text(suggestion: &Suggestion) -> String {
             &format!("{} ({})", edit.object, edit.status.label()),
         );
         edit.changes.iter().for_each(|change| line("  - ", change));
-        if let EditStatus::Passed { diff, checks } = &edit.status {
+        if let EditStatus::Passed { diff, checks, .. } = &edit.status {
             checks.iter().for_each(|check| line("  ", check));
             diff.lines().for_each(|text| line("  │ ", text));
         }
@@ -103,7 +103,7 @@ pub(super) fn section(suggestion: &Suggestion) -> String {
         for change in &edit.changes {
             let _ = writeln!(out, "- {}", code(change));
         }
-        if let EditStatus::Passed { diff, checks } = &edit.status {
+        if let EditStatus::Passed { diff, checks, .. } = &edit.status {
             for check in checks {
                 let _ = writeln!(out, "- {}", text(check));
             }
