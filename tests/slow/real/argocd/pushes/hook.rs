@@ -126,9 +126,10 @@ async fn the_check_claims_no_failure_or_loss_that_is_not_certain() {
         return;
     };
     let site = Site::new(&argo, "undo");
-    let shop = |name: &str, tier: &str| {
+    let shop_with = |name: &str, tier: &str, options: &[&str]| {
         let automated = json!({"prune": true});
-        let app = application(name, "undo-shop", &[site.source("shop")], &automated, &[]);
+        let sources = [site.source("shop")];
+        let app = application(name, "undo-shop", &sources, &automated, options);
         let labels = json!({"tier": tier});
         let template = json!({"metadata": {"labels": labels}, "spec": pod_spec()});
         let spec =
@@ -141,6 +142,7 @@ async fn the_check_claims_no_failure_or_loss_that_is_not_certain() {
             ("shop/data.json".into(), data.to_string()),
         ])
     };
+    let shop = |name: &str, tier: &str| shop_with(name, tier, &[]);
     let mut files = shop("undo-old", "front");
     site.commit(&files);
     site.deploy().await;
@@ -167,15 +169,9 @@ async fn the_check_claims_no_failure_or_loss_that_is_not_certain() {
     assert!(!report.contains("is immutable"), "{report}");
 
     // Whether this option counts depends on a version that the image does not show.
-    let options = json!({"spec": {"syncPolicy": {"syncOptions": ["Delete=false"]}}});
-    argo.patch(
-        &format!("{APPS}/undo-root"),
-        json!({"spec": {"syncPolicy": {"automated": {"selfHeal": false}}}}),
-    )
-    .await;
-    // Until the controller has seen that, it would take the option back.
-    site.settle().await;
-    argo.patch(&format!("{APPS}/undo-old"), options).await;
+    site.commit(&shop_with("undo-old", "front", &["Delete=false"]));
+    site.push().await;
+    site.commit(&shop("undo-new", "back"));
     let labels = json!({"app": "controller"});
     let template = json!({"metadata": {"labels": labels}, "spec": pod_spec()});
     let spec = json!({"replicas": 0, "selector": {"matchLabels": labels}, "template": template});
@@ -186,7 +182,10 @@ async fn the_check_claims_no_failure_or_loss_that_is_not_certain() {
     let report = site.check("admin").await;
     let app = argo.get(&format!("{APPS}/undo-old")).await.unwrap();
     let live_options = &app["spec"]["syncPolicy"]["syncOptions"];
-    assert_eq!(*live_options, json!(["Delete=false"]));
+    assert_eq!(
+        *live_options,
+        json!(["CreateNamespace=true", "Delete=false"])
+    );
     assert!(stopped_for(&report).is_empty(), "{report:#}");
     assert!(
         report["not_checked"]
