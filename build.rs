@@ -7,9 +7,16 @@ use std::{collections::BTreeSet, env, fs, io, path::Path, process::Command};
 /// merging identical functions needs a linker such as LLD.
 const LINKER_OPTIONS: [&str; 2] = ["-Wl,-z,pack-relative-relocs", "-Wl,--icf=all"];
 
+/// A linker script that sorts this crate's functions by name. Linux maps code in blocks, so a module
+/// that does not run, such as the lab, stays out of memory only if its functions lie together.
+const FUNCTION_ORDER: &str =
+    "SECTIONS { .text.sorted : { *(SORT_BY_NAME(.text.*redbutton*)) } } INSERT AFTER .text;";
+
 fn main() -> io::Result<()> {
     if variable("PROFILE")? == "release" && variable("TARGET")? == variable("HOST")? {
-        for option in LINKER_OPTIONS {
+        write("order.ld", FUNCTION_ORDER)?;
+        let script = format!("-T{}/order.ld", variable("OUT_DIR")?);
+        for option in LINKER_OPTIONS.into_iter().chain([script.as_str()]) {
             if is_supported(option)? {
                 println!("cargo::rustc-link-arg-bins={option}");
             }
