@@ -23,6 +23,8 @@ struct Outcome {
     has_failed: bool,
     waits: bool,
     lost: Vec<String>,
+    /// The PVCs that still have `Force` and `Replace` in the cluster, so that the next sync deletes them.
+    awaiting_replacement: Vec<String>,
     /// An Application that is deleted and one that is new race for their objects.
     has_race: bool,
 }
@@ -41,6 +43,10 @@ fn has_failed(app: &Value) -> bool {
             )
 }
 
+fn is_replaced_by_sync(pvc: &Value) -> bool {
+    pvc["metadata"]["annotations"]["argocd.argoproj.io/sync-options"] == "Force=true,Replace=true"
+}
+
 /// Returns what a report has got wrong.
 fn mistakes(report: &Value, outcome: &Outcome, has_login: bool) -> Vec<String> {
     let mut mistakes = Vec::new();
@@ -56,7 +62,9 @@ fn mistakes(report: &Value, outcome: &Outcome, has_login: bool) -> Vec<String> {
     // A sync that fails or waits deletes it later.
     let is_put_off = outcome.has_failed || outcome.waits || outcome.has_race;
     for pvc in stopped.iter().filter(|pvc| !outcome.lost.contains(pvc)) {
-        if shows_what_runs && !is_put_off {
+        // Only a login shows whether a push starts a sync. Removing a field from a replaced object does not.
+        let awaits_sync = !has_login && outcome.awaiting_replacement.contains(pvc);
+        if shows_what_runs && !is_put_off && !awaits_sync {
             mistakes.push(format!("PVC {pvc} was not deleted"));
         }
     }
@@ -118,6 +126,11 @@ async fn play(argo: &ArgoCd, index: usize, layout: Layout, seed: u64, pushes: us
             lost: before
                 .iter()
                 .filter(is_lost)
+                .map(|(key, _)| key.clone())
+                .collect(),
+            awaiting_replacement: after
+                .iter()
+                .filter(|(_, pvc)| is_replaced_by_sync(pvc))
                 .map(|(key, _)| key.clone())
                 .collect(),
             has_race: changes.contains(&Change::Rename)
