@@ -34,6 +34,7 @@ rules:
   - {apiGroups: [certificates.k8s.io], resources: [certificatesigningrequests], verbs: *read}
   - {apiGroups: [apiregistration.k8s.io], resources: [apiservices], verbs: *read}
   - {apiGroups: [admissionregistration.k8s.io], resources: [mutatingwebhookconfigurations, validatingwebhookconfigurations], verbs: *read}
+  - {apiGroups: [admissionregistration.k8s.io], resources: [validatingadmissionpolicies, validatingadmissionpolicybindings], verbs: *read}
   # OpenShift
   - {apiGroups: [config.openshift.io], resources: [clusterversions, clusteroperators], verbs: *read}
   - {apiGroups: [machineconfiguration.openshift.io], resources: [machineconfigpools], verbs: *read}

@@ -107,6 +107,10 @@ impl Inventory {
         match change {
             ObjectChange::Put(object) => self.put(object),
             ObjectChange::Gone(Kind::App, key) => self.remove_app_object(&key),
+            ObjectChange::Gone(Kind::Volume, key) => {
+                self.remember_volume(&key);
+                self.remove(Kind::Volume, &key);
+            }
             ObjectChange::Gone(kind, key) => self.remove(kind, &key),
             ObjectChange::GoneCustom(kind, key) => {
                 if let Some(table) = self.customs.get_mut(&kind) {

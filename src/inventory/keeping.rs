@@ -15,6 +15,8 @@ pub(crate) struct Keeping {
     pub file: Option<PathBuf>,
     pub choice: KeepChoice,
     pub exclusions: Exclusions,
+    /// Whether the guard held when this machine last read its policies.
+    pub guard_held: bool,
     /// The kept PVs whose manifests are in the journal.
     pub saved: Vec<SavedVolume>,
     /// The UIDs of the PVCs and PVs whose data the user has agreed to delete.

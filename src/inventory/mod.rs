@@ -37,7 +37,7 @@ pub(crate) use details::{Detail, DetailKey, Details};
 pub(crate) use dump_summary::{DumpSummary, SkippedFile};
 pub use index::{Index, Indexes, RequestTotals};
 pub(crate) use keeping::{Exclusions, KeepChoice, Keeping, SavedVolume};
-pub(crate) use lost::LostVolume;
+pub(crate) use lost::{LastPvc, LostVolume, VolumePast};
 pub(crate) use messages::{MessageSubject, UNNAMED};
 pub(crate) use monitoring::{FiringAlerts, Monitoring, MonitoringServer, MonitoringUpdate};
 pub(crate) use reads::{Backend, NO_CLUSTER, Part, ReadRecord, ReadStage, Unanswered};

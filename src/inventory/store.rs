@@ -83,6 +83,9 @@ pub struct Inventory {
     pub(super) pve_details: Arc<BTreeMap<Text, Arc<PveDetails>>>,
     pub(super) keeping: Arc<super::Keeping>,
     pub(super) lost_volumes: Arc<Vec<super::LostVolume>>,
+    pub(super) volume_past: Arc<super::VolumePast>,
+    /// The latest first.
+    pub(super) removed_volumes: Arc<std::collections::VecDeque<Arc<Volume>>>,
     /// The keys of Sealed Secrets, by the namespace of their controller.
     pub(super) key_lists: Arc<BTreeMap<Text, super::KeyList>>,
     pub(super) monitoring: super::Monitoring,

@@ -9,6 +9,7 @@ use serde_json::Value;
 
 use super::{
     client::{
+        access_review::account_may,
         discovery::{Served, discover},
         error_chain::error_chain,
         health::Health,
@@ -18,7 +19,7 @@ use super::{
     metrics::PATH as METRICS,
 };
 use crate::{
-    domain::{ApiKind, Denial, Kind, ObjectRef, Text, Time, is_dns_label, namespace_there},
+    domain::{ApiKind, Denial, Key, Kind, ObjectRef, Text, Time, is_dns_label, namespace_there},
     mask::{sanitize, without_secrets},
     sources::timeout,
 };
@@ -295,6 +296,15 @@ impl KubeReader {
         self.find_json(reference)
             .await?
             .ok_or_else(|| ReaderError::Missing(reference.clone()))
+    }
+
+    /// Whether a ServiceAccount has a permission in the whole cluster: a verb, an API group and a resource.
+    pub(crate) async fn account_may(
+        &self,
+        account: &Key,
+        permission: (&str, &str, &str),
+    ) -> Result<bool, ReaderError> {
+        Ok(account_may(&self.getter, account, permission).await?)
     }
 
     /// Returns the OpenAPI v3 document for an `apiVersion`.

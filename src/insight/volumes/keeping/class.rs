@@ -1,9 +1,9 @@
-//! The StorageClasses whose new volumes are deleted with their PVCs. Only a class with Retain keeps a
-//! volume that comes and goes while redbutton makes no change.
+//! The StorageClasses whose new volumes are deleted with their PVCs. Without the guard, only a class
+//! with Retain keeps a volume that comes and goes while redbutton does not run.
 
 use super::RETAIN;
 use crate::{
-    domain::{Kind, ObjectRef, StorageClass},
+    domain::{Kind, ObjectRef, StorageClass, fate::ObjectOptions},
     insight::policy::wildcard::glob_matches,
     inventory::Inventory,
     text::shell_word,
@@ -15,6 +15,9 @@ pub(crate) const NO_PROVISIONER: &str = "kubernetes.io/no-provisioner";
 /// Up to 4.21, the operator waits for every LogicalVolume before it tears down an LVMCluster. Since then,
 /// it looks only for the PVCs and PVs of its own classes.
 pub(crate) const LVMS_COPY_CAVEAT: &str = "From LVM Storage 4.22, PVCs of the copy do not hold back a deletion of the LVMCluster, as those of its own class do";
+
+/// The sync options with which Argo CD deletes an object and creates it again.
+const FORCING: [&str; 2] = ["Force", "Replace"];
 
 pub(crate) fn deletes_volumes(class: &StorageClass) -> bool {
     class.reclaim != RETAIN && class.provisioner != NO_PROVISIONER
@@ -94,6 +97,33 @@ pub(crate) fn has_retaining_copy(inventory: &Inventory, class: &StorageClass) ->
 /// Whether a class deletes its volumes, and has no copy that keeps them.
 pub(crate) fn lacks_retain(inventory: &Inventory, class: &StorageClass) -> bool {
     deletes_volumes(class) && !has_retaining_copy(inventory, class)
+}
+
+/// Whether a class with Retain still has the sync options that gave it that policy, so that every sync
+/// deletes it and creates it again.
+pub(crate) fn is_left_forced(class: &StorageClass) -> bool {
+    let options = ObjectOptions::from_meta(Kind::StorageClass.as_str(), &class.meta);
+    class.reclaim == RETAIN
+        && FORCING
+            .into_iter()
+            .all(|name| options.option(name) == Some("true"))
+}
+
+/// Returns sync options without those that have Argo CD recreate an object, or `None` if they have none.
+pub(crate) fn without_forcing(options: &str) -> Option<String> {
+    let is_forcing = |option: &&str| {
+        option
+            .strip_suffix("=true")
+            .is_some_and(|name| FORCING.contains(&name))
+    };
+    let (forcing, rest): (Vec<&str>, Vec<&str>) =
+        options.split(',').map(str::trim).partition(is_forcing);
+    (!forcing.is_empty()).then(|| rest.join(","))
+}
+
+/// Whether `fix` has a patch for a class itself, or for a copy of it.
+pub(crate) fn needs_fix(inventory: &Inventory, class: &StorageClass) -> bool {
+    lacks_retain(inventory, class) || is_left_forced(class)
 }
 
 /// Returns the LVMCluster or a class that is in Git. The copy of a class goes beside it.

@@ -3,7 +3,7 @@
 pub(crate) mod class;
 pub(crate) mod note;
 pub(crate) mod protection;
-mod temporary;
+pub(super) mod temporary;
 
 use std::fmt;
 
@@ -16,13 +16,18 @@ use crate::{
     inventory::{Exclusions, Inventory, Supplement},
 };
 
+use note::UseNote;
 pub(crate) use temporary::{former_temporary_use, temporary_use};
 
 pub(crate) const RETAIN: &str = "Retain";
 /// The annotation with the reclaim policy that a PV had before it was kept.
 pub(crate) const KEPT_FROM: &str = "redbutton.io/kept-from";
 /// The annotation or label that excludes a PVC or a PV if it is `false`.
-const KEEP: &str = "redbutton.io/keep";
+pub(crate) const KEEP: &str = "redbutton.io/keep";
+/// The annotation of a PV with the UID of its PVC, if that is temporary or excluded. The guard reads it.
+pub(crate) const LEFT_ALONE: &str = "redbutton.io/left-alone";
+/// The annotation with a PV's own name, with which the guard lets it lose Retain.
+pub(crate) const FREE: &str = "redbutton.io/free";
 /// The annotation that names the provisioner of a PV, which also deletes it.
 pub(crate) const PROVISIONED_BY: &str = "pv.kubernetes.io/provisioned-by";
 
@@ -78,14 +83,24 @@ pub(crate) fn managing_app(pv: &Meta) -> Option<&str> {
         .or(label.filter(|_| !is_from_elsewhere).map(|app| &**app))
 }
 
+fn opts_out(meta: &Meta) -> bool {
+    meta.annotations.is(KEEP, "false") || meta.labels.is(KEEP, "false")
+}
+
+/// Whether the use of a PV is to be noted on it. One that someone made by hand with Retain is never
+/// written to.
+pub(crate) fn lacks_note(pv: &Volume) -> bool {
+    let annotations = &pv.meta.annotations;
+    (annotations.has(PROVISIONED_BY) || annotations.has(KEPT_FROM))
+        && UseNote::of_last_pvc(pv).is_none()
+}
+
 /// Returns why the gate does not set Retain on a bound PV, if it does not.
 pub(crate) fn why_left_alone(
     pv: &Volume,
     pvc: &Claim,
     exclusions: &Exclusions,
 ) -> Option<LeftAlone> {
-    let opts_out =
-        |meta: &Meta| meta.annotations.is(KEEP, "false") || meta.labels.is(KEEP, "false");
     let matches = |patterns: &[String], text: &str| {
         patterns.iter().any(|pattern| glob_matches(pattern, text))
     };
@@ -129,6 +144,27 @@ impl<'a> BoundVolumes<'a> {
             .to_keep
             .compact_sort_by(|(_, a), (_, b)| a.meta.key.cmp(&b.meta.key));
         found
+    }
+
+    /// The PVs with Retain, such as from their class, on which their PVC is not noted yet.
+    pub(crate) fn to_note(&self, inventory: &Inventory) -> impl Iterator<Item = &'a Volume> {
+        self.kept.iter().copied().filter(|pv| {
+            let reason = |pvc| why_left_alone(pv, pvc, &inventory.keeping().exclusions);
+            let reason = bound_pvc(inventory, pv)
+                .filter(|_| lacks_note(pv))
+                .map(reason);
+            matches!(reason, Some(None | Some(LeftAlone::Temporary(_))))
+        })
+    }
+
+    /// The PVs that lack [`LEFT_ALONE`], although only their PVC shows that they are.
+    pub(crate) fn to_mark(&self) -> impl Iterator<Item = &'a Volume> {
+        let left_alone = self.left_alone.iter();
+        let unmarked = left_alone.filter(|(pv, pvc, reason)| {
+            (matches!(reason, LeftAlone::Temporary(_)) || opts_out(&pvc.meta))
+                && !pv.meta.annotations.is(LEFT_ALONE, &pvc.meta.uid)
+        });
+        unmarked.map(|(pv, ..)| *pv)
     }
 
     /// The PVCs whose volumes should be kept, and are not.

@@ -6,7 +6,10 @@ use super::{
 };
 use crate::{
     domain::{Kind, ObjectRef, counted, join_truncated},
-    insight::Level,
+    insight::{
+        Level,
+        volumes::guard::{Guard, OF_PVCS, POLICY},
+    },
     inventory::{Inventory, KeepChoice},
 };
 
@@ -31,7 +34,7 @@ pub(crate) struct Answer {
     /// The warning in a few words.
     pub brief: Option<String>,
     pub steps: Vec<String>,
-    /// The PV or the StorageClass that the first step is about.
+    /// The PV, the StorageClass or the guard's policy that the first step is about.
     pub object: Option<ObjectRef>,
     /// Whether redbutton can take that step.
     pub can_act: bool,
@@ -52,14 +55,15 @@ impl Answer {
 
 impl Protection {
     pub(crate) fn of(inventory: &Inventory) -> Self {
+        let guard = Guard::of(inventory);
         Self {
-            present: of_present(inventory),
-            new: of_new(inventory),
+            present: of_present(inventory, &guard),
+            new: of_new(inventory, &guard),
         }
     }
 }
 
-fn of_present(inventory: &Inventory) -> Answer {
+fn of_present(inventory: &Inventory, guard: &Guard) -> Answer {
     for (kind, label) in [(Kind::Volume, "PVs"), (Kind::Claim, "PVCs")] {
         if !inventory.is_listed(kind.as_str()) {
             let text =
@@ -69,11 +73,18 @@ fn of_present(inventory: &Inventory) -> Answer {
     }
     let bound = BoundVolumes::of(inventory);
     let exposed: Vec<_> = bound.exposed().collect();
+    let names: Vec<String> = exposed.iter().map(|pvc| pvc.meta.key.to_string()).collect();
     let choice = &inventory.keeping().choice;
     let mut answer = if exposed.is_empty() {
         all_kept(&bound)
+    } else if *guard == Guard::Holds {
+        let text = format!(
+            "{} kept; guarded, but not kept yet: {}",
+            counted(bound.kept.len(), "volume"),
+            join_truncated(&names, MAX_NAMES)
+        );
+        Answer::new(Level::Ok, text)
     } else {
-        let names: Vec<String> = exposed.iter().map(|pvc| pvc.meta.key.to_string()).collect();
         let all = counted(exposed.len() + bound.kept.len(), "PVC");
         let text = format!(
             "not kept: {}; {} of {all} would not come back if deleted",
@@ -90,7 +101,7 @@ fn of_present(inventory: &Inventory) -> Answer {
         answer.brief = Some("keeping failed".into());
         answer.text = format!("keeping failed: {reason}; {}", answer.text);
         answer.steps.push("it needs permission to list PVs and PVCs and to patch PVs; `redbutton volumes keep` tries again".into());
-    } else if !bound.to_keep.is_empty() {
+    } else if !bound.to_keep.is_empty() && *guard != Guard::Holds {
         answer.steps.push(KEEP.into());
     }
     for (pv, _, reason) in &bound.left_alone {
@@ -127,7 +138,52 @@ fn all_kept(bound: &BoundVolumes<'_>) -> Answer {
     Answer::new(Level::Ok, text)
 }
 
-fn of_new(inventory: &Inventory) -> Answer {
+fn of_new(inventory: &Inventory, guard: &Guard) -> Answer {
+    let installing = |answer: Answer, step: &str| Answer {
+        steps: vec![step.into()],
+        object: Some(ObjectRef::new(POLICY, "", OF_PVCS)),
+        can_act: true,
+        ..answer
+    };
+    let mut by_class = of_classes(inventory);
+    match guard {
+        Guard::Holds => Answer::new(
+            Level::Ok,
+            "new PVCs are guarded: the API server deletes none until its volume is kept",
+        ),
+        Guard::Outdated => installing(
+            Answer {
+                brief: Some("guard outdated".into()),
+                ..Answer::new(
+                    Level::Warning,
+                    "the guard is incomplete, or differs from your exclusions",
+                )
+            },
+            "run `redbutton volumes guard` again",
+        ),
+        _ if by_class.level != Level::Warning => by_class,
+        Guard::Missing => installing(
+            by_class,
+            "run `redbutton volumes guard`: the API server then refuses to lose a volume",
+        ),
+        Guard::Unsupported => {
+            let step = "the guard needs Kubernetes 1.30, so give the classes Retain";
+            by_class.steps.insert(0, step.into());
+            by_class
+        }
+        Guard::Unknown(_) if inventory.is_dump() => by_class,
+        Guard::Unknown(reason) => {
+            let step = format!(
+                "whether the guard holds is not known: ValidatingAdmissionPolicies: {reason}"
+            );
+            by_class.steps.insert(0, step);
+            by_class
+        }
+    }
+}
+
+/// Whether the StorageClasses keep a new volume by themselves.
+fn of_classes(inventory: &Inventory) -> Answer {
     if !inventory.is_listed(Kind::StorageClass.as_str()) {
         let text = "not known whether a new PVC would come back: StorageClasses were not read";
         return Answer::new(Level::Off, text);
@@ -187,4 +243,48 @@ fn of_new(inventory: &Inventory) -> Answer {
         "a new PVC would come back too: no StorageClass deletes its volumes".into()
     };
     Answer::new(Level::Ok, text)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{
+        domain::{Freshness, Key, Labels, Meta, Object, StorageClass, Time},
+        inventory::{ObjectChange, Update},
+    };
+
+    fn class(name: &str, reclaim: &str, is_default: bool) -> ObjectChange {
+        let default = "storageclass.kubernetes.io/is-default-class";
+        let class = StorageClass {
+            meta: Meta {
+                key: Key::new("", name),
+                annotations: Labels::new(vec![(default.into(), is_default.to_string().into())]),
+                ..Meta::default()
+            },
+            reclaim: reclaim.into(),
+            ..StorageClass::default()
+        };
+        ObjectChange::Put(Object::StorageClass(class.into()))
+    }
+
+    #[test]
+    fn a_server_without_admission_policies_is_offered_retain_on_its_classes() {
+        let steps = |classes| {
+            let mut inventory = Inventory::new();
+            let live = Freshness::Live(Time::UNIX_EPOCH);
+            inventory.apply(Update::Changes(classes));
+            inventory.apply(Update::Freshness(Kind::StorageClass, live));
+            of_new(&inventory, &Guard::Unsupported).steps
+        };
+        let usual = || class("usual", "Delete", true);
+
+        let alone = steps(vec![usual()]);
+        assert!(alone[0].contains("needs Kubernetes 1.30"), "{alone:?}");
+        assert!(alone[1].contains("`redbutton fix sc/usual`"), "{alone:?}");
+
+        let copied = steps(vec![usual(), class("usual-retain", "Retain", false)]);
+        assert!(copied[1].starts_with("make usual-retain the default"));
+
+        assert!(steps(vec![class("lasting", "Retain", true)]).is_empty());
+    }
 }

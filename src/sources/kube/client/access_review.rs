@@ -1,4 +1,4 @@
-//! Queries the current user's identity and permissions.
+//! Queries the current user's identity and permissions, and those of a ServiceAccount.
 
 use std::collections::BTreeSet;
 
@@ -6,7 +6,10 @@ use futures::future::join_all;
 use serde_json::json;
 
 use super::http::{Getter, ReadError};
-use crate::{domain::Text, sources::kube::decode::crd::Json};
+use crate::{
+    domain::{Key, Text},
+    sources::kube::decode::crd::Json,
+};
 
 /// Returns the user name and groups as the server sees them; `None` if the server is too old to
 /// report them.
@@ -43,6 +46,25 @@ pub(in crate::sources::kube) async fn can_i(
         )
         .await?;
     Ok(Json(&response).flag("status.allowed"))
+}
+
+/// Whether a ServiceAccount may perform `verb` on a resource in the whole cluster.
+pub(in crate::sources::kube) async fn account_may(
+    getter: &Getter,
+    Key { namespace, name }: &Key,
+    (verb, group, resource): (&str, &str, &str),
+) -> Result<bool, ReadError> {
+    let review = json!({
+        "apiVersion": "authorization.k8s.io/v1",
+        "kind": "SubjectAccessReview",
+        "spec": {
+            "user": format!("system:serviceaccount:{namespace}:{name}"),
+            "groups": ["system:authenticated", "system:serviceaccounts", format!("system:serviceaccounts:{namespace}")],
+            "resourceAttributes": {"verb": verb, "group": group, "resource": resource},
+        },
+    });
+    let path = "/apis/authorization.k8s.io/v1/subjectaccessreviews";
+    Ok(Json(&getter.review(path, &review).await?).flag("status.allowed"))
 }
 
 /// Returns the OpenShift projects visible to the user; none on other clusters.

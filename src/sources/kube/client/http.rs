@@ -321,14 +321,14 @@ impl Getter {
         serde_json::from_slice(&body).map_err(|err| ReadError::Unreadable(err.to_string().into()))
     }
 
-    /// Creates a `SelfSubject…Review` to query the user's own identity or permissions. It changes
-    /// nothing on the server.
+    /// Creates a review to query the user's identity, or somebody's permissions. It changes nothing on
+    /// the server.
     pub(crate) async fn review(
         &self,
         path: &str,
         review: &serde_json::Value,
     ) -> Result<serde_json::Value, ReadError> {
-        assert!(path.contains("selfsubject"));
+        assert!(path.contains("selfsubject") || path.ends_with("/subjectaccessreviews"));
         let request = Request::builder()
             .method(Method::POST)
             .uri(path)

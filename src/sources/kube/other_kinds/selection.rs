@@ -2,8 +2,8 @@
 
 use crate::domain::{ApiKind, Kind, ReadState};
 
-/// Kinds that diagnosis, VM sizes, backups and upgrades need on every cluster, by plural and group.
-const ESSENTIAL: [&str; 17] = [
+/// Kinds that diagnosis, VM sizes, backups, the guard and upgrades need on every cluster, by plural and group.
+const ESSENTIAL: [&str; 19] = [
     "apiservices.apiregistration.k8s.io",
     "ingressclasses.networking.k8s.io",
     "installplans.operators.coreos.com",
@@ -15,6 +15,8 @@ const ESSENTIAL: [&str; 17] = [
     "securitycontextconstraints.security.openshift.io",
     "serviceaccounts",
     "subscriptions.operators.coreos.com",
+    "validatingadmissionpolicies.admissionregistration.k8s.io",
+    "validatingadmissionpolicybindings.admissionregistration.k8s.io",
     "validatingwebhookconfigurations.admissionregistration.k8s.io",
     "virtualmachineclusterinstancetypes.instancetype.kubevirt.io",
     "virtualmachineinstancetypes.instancetype.kubevirt.io",

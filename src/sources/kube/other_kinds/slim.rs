@@ -22,6 +22,9 @@ const RECORD_STATUS: [&str; 3] = ["phase", "message", "completionTimestamp"];
 
 /// Prepares an object for storage: drops unused and large fields and masks secrets.
 pub(super) fn slim(kind: &ApiKind, object: &mut Value) {
+    if is_guard(kind, object) {
+        return;
+    }
     drop_unused(object);
     if selection::is_backup_record(kind) {
         keep_only(object.get_mut("spec"), &RECORD_SPEC);
@@ -37,6 +40,12 @@ pub(super) fn slim(kind: &ApiKind, object: &mut Value) {
         }
     }
     without_secrets(kind, object);
+}
+
+/// Whether it is a policy of the guard. Those hold no secret, and are compared whole with their manifests.
+fn is_guard(kind: &ApiKind, object: &Value) -> bool {
+    let name = object["metadata"]["name"].as_str().unwrap_or_default();
+    kind.name == "ValidatingAdmissionPolicy" && name.starts_with("redbutton-guard-")
 }
 
 fn keep_only(part: Option<&mut Value>, names: &[&str]) {
