@@ -36,7 +36,7 @@ use k8s_openapi as _;
 // Only the binary uses it.
 use mimalloc as _;
 // They only select features, as Cargo.toml explains.
-use {getrandom as _, once_cell as _};
+use {bit_vec as _, getrandom as _, once_cell as _};
 
 #[cfg_attr(doc, doc(hidden))]
 pub mod cli;

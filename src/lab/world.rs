@@ -15,7 +15,10 @@ use jiff::Timestamp;
 use serde_json::{Value, json};
 use tokio::sync::watch;
 
-use super::kube::kinds::{ServedKind, of_kind};
+use super::kube::{
+    admission::Programs,
+    kinds::{ServedKind, of_kind},
+};
 use git_store::Git;
 
 pub(super) use identity::{digest, name_suffix, template_hash, uid};
@@ -101,6 +104,10 @@ pub(super) struct World {
     pub git: Git,
     /// The lab's start time. Anything older is part of the scenario.
     pub began: Timestamp,
+    /// The expressions of its admission policies.
+    pub programs: Programs,
+    /// The dependents and the namespaces that an admission policy kept from being deleted, as they were then.
+    pub refused: Mutex<Vec<Value>>,
 }
 
 impl Default for World {
@@ -116,6 +123,8 @@ impl Default for World {
             version_tx: watch::Sender::new(1000),
             git: Git::default(),
             began: Timestamp::now(),
+            programs: Programs::default(),
+            refused: Mutex::default(),
         }
     }
 }
@@ -129,6 +138,8 @@ impl Clone for World {
             state: Mutex::new(state),
             git: self.git.clone(),
             began: self.began,
+            programs: Programs::default(),
+            refused: Mutex::default(),
         }
     }
 }
@@ -289,7 +300,9 @@ impl World {
                 && after["metadata"]["finalizers"]
                     .as_array()
                     .is_none_or(Vec::is_empty)
-                && kind.plural != "pods";
+                && kind.plural != "pods"
+                // the namespace controller has its finalizer in the spec
+                && !(after["status"]["phase"] == "Terminating" && after["spec"]["finalizers"][0].is_string());
             if done {
                 return Ok(state.drop_object(kind, &key).unwrap_or(after));
             }

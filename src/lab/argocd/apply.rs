@@ -5,7 +5,11 @@ use serde_json::{Value, json};
 
 use super::git::{app_key, differs_from, has_option, qualified_name, remove_dropped_fields};
 use crate::lab::{
-    kube::{kinds::of_kind, patch},
+    kube::{
+        admission::{Attributes, denial},
+        kinds::of_kind,
+        patch,
+    },
     objects::put,
     sim::{apps, garbage_collector, provision},
     world::{
@@ -13,6 +17,12 @@ use crate::lab::{
         git_store::{Item, at as entry_at},
     },
 };
+
+/// The user as which Argo CD writes.
+pub(super) const CONTROLLER: &str =
+    "system:serviceaccount:openshift-gitops:openshift-gitops-argocd-application-controller";
+/// The file from which Argo CD applies a manifest, which its errors name.
+const MANIFEST_FILE: &str = "\"/dev/shm/2871460935\"";
 
 /// The outcome of a sync.
 pub(super) struct SyncOutcome {
@@ -97,6 +107,16 @@ pub(super) fn sync(world: &World, app: &Value, operation: &Value, now: Timestamp
     let Some(commit) = pinned.or_else(|| world.git.head(&place)) else {
         return SyncOutcome::failed("ComparisonError: no manifests");
     };
+    let named: Vec<_> = commit.items.iter().map(Item::key).collect();
+    let resources = app["status"]["resources"].as_array().into_iter().flatten();
+    let pruned: Vec<Value> = resources
+        .filter(|entry| !named.contains(&entry_at(entry)) && options.includes(entry))
+        .filter_map(|entry| prune_resource(world, entry, &options))
+        .collect();
+    // Nothing is applied after a failed prune.
+    if pruned.iter().any(is_failed) {
+        return summarize(pruned, &options);
+    }
     let mut results = Vec::new();
     for item in commit
         .items
@@ -122,22 +142,21 @@ pub(super) fn sync(world: &World, app: &Value, operation: &Value, now: Timestamp
             .unwrap_or_default();
         return end;
     }
-    let named: Vec<_> = commit.items.iter().map(Item::key).collect();
-    for entry in app["status"]["resources"].as_array().into_iter().flatten() {
-        let key = entry_at(entry);
-        if !named.contains(&key) && options.includes(entry) {
-            results.extend(prune_resource(world, entry, &options));
-        }
-    }
+    results.extend(pruned);
     summarize(results, &options)
 }
 
+fn is_failed(result: &Value) -> bool {
+    result["status"] == "SyncFailed"
+}
+
 fn summarize(results: Vec<Value>, options: &SyncOptions<'_>) -> SyncOutcome {
-    let failed = results
-        .iter()
-        .find(|result| result["status"] == "SyncFailed");
-    if let Some(failed) = failed {
-        let reason = failed["message"].as_str().unwrap_or_default();
+    let failed = results.iter().filter(|result| is_failed(result));
+    let reasons: Vec<&str> = failed
+        .filter_map(|result| result["message"].as_str())
+        .collect();
+    if !reasons.is_empty() {
+        let reason = reasons.join(",");
         return SyncOutcome {
             phase: "Failed",
             message: format!("one or more objects failed to apply, reason: {reason}"),
@@ -193,19 +212,36 @@ fn apply_item(world: &World, item: &Item, options: &SyncOptions<'_>) -> Value {
     if options.dry {
         return synced(if replace { "replaced" } else { "configured" });
     }
+    let refused = |verb: &str, message: String| {
+        let message = format!("error when {verb} {MANIFEST_FILE}: {message}");
+        result(&item.entry, "SyncFailed", message, "Failed")
+    };
     if recreated || (replace && force) {
-        garbage_collector::remove(world, kind, namespace, name, options.now);
+        if let Err(message) = garbage_collector::remove_as(world, CONTROLLER, &live, options.now) {
+            return refused("deleting", message);
+        }
         put(world, item.manifest.clone(), options.now);
         return synced("replaced");
     }
     let applied = world.git.applied(item);
-    world.edit(kind, namespace, name, |object| {
+    let change = |object: &mut Value| {
         remove_dropped_fields(applied.as_ref(), &item.manifest, object);
         if replace {
             object["spec"] = item.manifest["spec"].clone();
         }
         patch::strategic(object, &item.manifest);
+    };
+    let mut changed = live.clone();
+    change(&mut changed);
+    let request = of_kind(kind).map(|kind| Attributes {
+        operation: "UPDATE",
+        object: &changed,
+        ..Attributes::deleting(CONTROLLER, kind, &live)
     });
+    if let Some(message) = request.and_then(|request| denial(world, &request)) {
+        return refused(if replace { "replacing" } else { "patching" }, message);
+    }
+    world.edit(kind, namespace, name, change);
     synced(if replace { "replaced" } else { "configured" })
 }
 
@@ -254,8 +290,10 @@ fn prune_resource(world: &World, entry: &Value, options: &SyncOptions<'_>) -> Op
         let message = "ignored (requires pruning)".to_owned();
         return Some(result(entry, "PruneSkipped", message, "Succeeded"));
     }
-    if !options.dry {
-        garbage_collector::remove(world, kind, namespace, name, options.now);
+    if !options.dry
+        && let Err(message) = garbage_collector::remove_as(world, CONTROLLER, &live, options.now)
+    {
+        return Some(result(entry, "SyncFailed", message, "Failed"));
     }
     let message = format!("pruned{}", options.message_suffix());
     Some(result(entry, "Pruned", message, "Succeeded"))

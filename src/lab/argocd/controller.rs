@@ -11,6 +11,7 @@ use super::{
     application::kind,
     apply, deletion, events,
     git::{app_key, differs_from, is_scripted},
+    retry,
 };
 use crate::lab::{
     kube::kinds::of_kind,
@@ -115,6 +116,9 @@ fn compare(world: &World, app: &Value, now: Timestamp) {
     };
     if let Some(commit) = world.git.commit(&place, None) {
         status["sync"]["revision"] = json!(commit.revision);
+    }
+    if let Some(condition) = retry::given_up(app, &status["sync"]).filter(|_| has_auto_sync(app)) {
+        status["conditions"] = json!([condition]);
     }
     if let Some(error) = world.git.render_error(&place) {
         let message = format!(
@@ -285,7 +289,7 @@ fn start_automated_sync(world: &World, app: &Value, sync: Value, now: Timestamp)
     events::started_automatically(world, app, text(&sync, "/revision"), now);
     edit(world, &app_key(app), |stored| {
         stored["operation"] =
-            json!({"sync": sync, "initiatedBy": {"automated": true}, "retry": {"limit": 5}});
+            json!({"sync": sync, "initiatedBy": {"automated": true}, "retry": retry::policy(app)});
         if let Some(status) = stored["status"].as_object_mut() {
             status.shift_remove("operationState");
         }
@@ -317,7 +321,18 @@ fn operate(world: &World, app: &Value, now: Timestamp) {
             stored["status"]["operationState"]["message"] = json!(reason);
         });
     }
-    let outcome = apply::sync(world, app, operation, now);
+    if !retry::is_due(state, now) {
+        return;
+    }
+    let mut outcome = apply::sync(world, app, operation, now);
+    if let Some(waiting) = retry::next(state, &mut outcome, now) {
+        return edit(world, &place, |stored| {
+            let state = &mut stored["status"]["operationState"];
+            if state["phase"] == "Running" {
+                *state = waiting;
+            }
+        });
+    }
     finish(world, &place, operation, &outcome, now);
 }
 

@@ -1,11 +1,14 @@
 //! Cascading deletion of applications and their resources, as Argo CD's finalizer does it.
 
 use jiff::Timestamp;
-use serde_json::Value;
+use serde_json::{Value, json};
 
-use super::git::{app_key, has_option};
+use super::{
+    apply::CONTROLLER,
+    git::{app_key, has_option},
+};
 use crate::lab::{
-    objects::text,
+    objects::stamp,
     sim::garbage_collector,
     world::{World, git_store::at as entry_at},
 };
@@ -46,15 +49,20 @@ pub(super) fn step(world: &World, app: &Value, now: Timestamp) {
     if live.iter().any(is_requested) || (waits && !is_approved(app)) {
         return;
     }
+    let mut first_refusal = None;
     for object in &live {
-        let (namespace, name) = (
-            text(object, "/metadata/namespace"),
-            text(object, "/metadata/name"),
-        );
-        garbage_collector::remove(world, text(object, "/kind"), namespace, name, now);
+        let refusal = garbage_collector::remove_as(world, CONTROLLER, object, now).err();
+        first_refusal = first_refusal.or(refusal);
+    }
+    let (namespace, name) = app_key(app);
+    if let Some(message) =
+        first_refusal.filter(|it| app["status"]["conditions"][0]["message"] != *it)
+    {
+        world.edit("Application", &namespace, &name, |stored| {
+            stored["status"]["conditions"] = json!([{"type": "DeletionError", "message": message, "lastTransitionTime": stamp(now)}]);
+        });
     }
     if live.is_empty() {
-        let (namespace, name) = app_key(app);
         world.edit("Application", &namespace, &name, |stored| {
             if let Some(all) = stored["metadata"]["finalizers"].as_array_mut() {
                 all.retain(|finalizer| !cascades(finalizer));
@@ -76,7 +84,6 @@ fn is_approved(app: &Value) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use serde_json::json;
 
     #[test]
     fn approval_before_the_deletion_is_ignored() {

@@ -14,6 +14,7 @@ mod project;
 mod representation;
 mod request;
 pub(super) mod response;
+mod retry;
 mod stream;
 mod tree;
 mod write;

@@ -18,7 +18,7 @@ use super::{
     protobuf::{self, Encoding},
     request::KubeRequest,
     response,
-    role::Role,
+    role::{self, Role},
     stream, table, usage, write,
 };
 use crate::lab::state::Lab;
@@ -74,7 +74,7 @@ pub(crate) async fn handle(
     if let Some(found) = non_resource_routes(&path, &accept) {
         return found;
     }
-    if let Some(found) = reviews(role, &path, &body) {
+    if let Some(found) = reviews(&lab, role, &path, &body) {
         return found;
     }
     if let Some(found) = proxied_routes(&lab, role, &method, &path, &accept, &body) {
@@ -316,8 +316,8 @@ fn projects(lab: &Lab, role: Role, name: Option<&str>, accept: &str) -> Response
     response::json_response(StatusCode::OK, &list)
 }
 
-/// Handles self-subject reviews, which return the client's permissions and identity.
-fn reviews(role: Role, path: &[&str], body: &Bytes) -> Option<Response> {
+/// Handles reviews, which return the client's identity and somebody's permissions.
+fn reviews(lab: &Lab, role: Role, path: &[&str], body: &Bytes) -> Option<Response> {
     let [
         "apis",
         group @ ("authorization.k8s.io" | "authentication.k8s.io"),
@@ -338,6 +338,18 @@ fn reviews(role: Role, path: &[&str], body: &Bytes) -> Option<Response> {
             } else {
                 role.may(text("verb"), text("resource"), text("namespace"))
             };
+            review["status"] = json!({"allowed": allowed});
+        }
+        "subjectaccessreviews" if role != Role::Admin => {
+            let message = format!(
+                "{plural}.{group} is forbidden: User \"{}\" cannot create resource \"{plural}\" in API group \"{group}\" at the cluster scope",
+                role.user()
+            );
+            let details = json!({"group": group, "kind": plural});
+            return Some(response::failure(403, "Forbidden", &message, details));
+        }
+        "subjectaccessreviews" => {
+            let allowed = role::is_granted(&lab.world, &review["spec"]);
             review["status"] = json!({"allowed": allowed});
         }
         "selfsubjectrulesreviews" => {

@@ -39,6 +39,7 @@ const fn kind(
     }
 }
 
+const ADMISSION: &str = "admissionregistration.k8s.io";
 const RBAC: &str = "rbac.authorization.k8s.io";
 
 /// All kinds.
@@ -573,6 +574,24 @@ pub(crate) const KINDS: &[ServedKind] = &[
         "v1",
         "clusterrolebindings",
         "ClusterRoleBinding",
+        &[],
+        false,
+        &[],
+    ),
+    kind(
+        ADMISSION,
+        "v1",
+        "validatingadmissionpolicies",
+        "ValidatingAdmissionPolicy",
+        &[],
+        false,
+        &["status"],
+    ),
+    kind(
+        ADMISSION,
+        "v1",
+        "validatingadmissionpolicybindings",
+        "ValidatingAdmissionPolicyBinding",
         &[],
         false,
         &[],

@@ -1,5 +1,6 @@
 //! The simulated Kubernetes API server.
 
+pub(super) mod admission;
 pub(super) mod api;
 mod discovery;
 pub(super) mod kinds;

@@ -7,6 +7,7 @@ use axum::{
 use serde_json::{Value, json};
 
 use super::response;
+use crate::lab::{objects::text, world::World};
 
 /// The role of the client that sends a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -108,4 +109,31 @@ impl Role {
             Self::NamespaceViewer | Self::NoPermissions | Self::Anonymous => json!([]),
         }
     }
+}
+
+/// Whether a ClusterRoleBinding gives a ServiceAccount what the spec of a SubjectAccessReview asks for.
+pub(super) fn is_granted(world: &World, review: &Value) -> bool {
+    let list = |value: &Value| value.as_array().cloned().unwrap_or_default();
+    let is_subject = |subject: &Value| {
+        let (namespace, name) = (text(subject, "/namespace"), text(subject, "/name"));
+        review["user"] == format!("system:serviceaccount:{namespace}:{name}")
+    };
+    let allows = |rule: &Value| {
+        let fields = [
+            ("verbs", "verb"),
+            ("apiGroups", "group"),
+            ("resources", "resource"),
+        ];
+        fields.into_iter().all(|(granted, asked)| {
+            let asked = &review["resourceAttributes"][asked];
+            list(&rule[granted])
+                .iter()
+                .any(|one| one == "*" || one == asked)
+        })
+    };
+    world.all("ClusterRoleBinding").iter().any(|binding| {
+        let role = world.find("ClusterRole", "", text(binding, "/roleRef/name"));
+        list(&binding["subjects"]).iter().any(is_subject)
+            && role.is_some_and(|role| list(&role["rules"]).iter().any(allows))
+    })
 }

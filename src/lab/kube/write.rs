@@ -9,7 +9,13 @@ use axum::{
 };
 use serde_json::{Value, json};
 
-use super::{kinds::KINDS, kubevirt, patch, request::KubeRequest, response};
+use super::{
+    admission::{self, Attributes},
+    kinds::{KINDS, ServedKind},
+    kubevirt, patch,
+    request::KubeRequest,
+    response,
+};
 use crate::lab::{
     objects::stamp,
     sim::{apps::CRD, garbage_collector, provision},
@@ -55,6 +61,9 @@ pub(super) fn write(
                 .iter()
                 .filter(|object| request.matches_object(object))
             {
+                if let Some(denial) = deny(lab, request, (&Value::Null, object), &sent, dry) {
+                    return denial;
+                }
                 if !dry {
                     remove(lab, request, object);
                 }
@@ -82,6 +91,37 @@ fn is_dry(verb: &str, request: &KubeRequest, sent: &Value) -> bool {
     request.param("dryRun") == "All" || listed(&sent["deleteOptions"])
 }
 
+/// Returns the response if an admission policy denies that an object takes the place of another. Either is
+/// null if there is none.
+fn deny(
+    lab: &Lab,
+    request: &KubeRequest,
+    (object, old_object): (&Value, &Value),
+    options: &Value,
+    is_dry_run: bool,
+) -> Option<Response> {
+    let attributes = Attributes {
+        options,
+        is_dry_run,
+        ..Attributes::deleting(request.role.user(), request.kind, old_object)
+    };
+    let attributes = match (object, old_object) {
+        (Value::Null, _) => attributes,
+        (_, Value::Null) => Attributes {
+            operation: "CREATE",
+            object,
+            ..attributes
+        },
+        _ => Attributes {
+            operation: "UPDATE",
+            object,
+            ..attributes
+        },
+    };
+    let message = admission::denial(&lab.world, &attributes)?;
+    Some(refused(request, &WriteError::Forbidden(message)))
+}
+
 fn create(lab: &Lab, request: &KubeRequest, mut object: Value, dry: bool) -> Response {
     object["kind"] = json!(request.kind.kind);
     if request.kind.namespaced {
@@ -103,6 +143,9 @@ fn create(lab: &Lab, request: &KubeRequest, mut object: Value, dry: bool) -> Res
     }
     if let Some(rejection) = kubevirt::admit(&lab.world, &mut object) {
         return rejection;
+    }
+    if let Some(denial) = deny(lab, request, (&object, &Value::Null), &Value::Null, dry) {
+        return denial;
     }
     if dry {
         if let Some(prefix) = object["metadata"]["generateName"]
@@ -212,7 +255,9 @@ fn change(
     let live = lab
         .world
         .get(request.kind, &request.namespace, &request.name);
-    let can_expand = live.is_some_and(|live| provision::may_grow(&lab.world, &live));
+    let can_expand = live
+        .as_ref()
+        .is_some_and(|live| provision::may_grow(&lab.world, live));
     let work = |object: &mut Value| -> Result<(), WriteError> {
         let before = object.clone();
         let (kept_version, kept_uid) = (
@@ -237,17 +282,20 @@ fn change(
         object["metadata"]["uid"] = kept_uid;
         validate_resize(&before, object, can_expand)
     };
+    let Some(live) = live else {
+        return response::not_found(request.kind, &request.name);
+    };
+    let mut changed = live.clone();
+    if let Err(err) = work(&mut changed) {
+        return refused(request, &err);
+    }
+    if request.sub.is_empty()
+        && let Some(denial) = deny(lab, request, (&changed, &live), &Value::Null, dry)
+    {
+        return denial;
+    }
     if dry {
-        return match lab
-            .world
-            .get(request.kind, &request.namespace, &request.name)
-        {
-            Some(mut object) => match work(&mut object) {
-                Ok(()) => response::json_response(StatusCode::OK, &object),
-                Err(err) => refused(request, &err),
-            },
-            None => response::not_found(request.kind, &request.name),
-        };
+        return response::json_response(StatusCode::OK, &changed);
     }
     match lab
         .world
@@ -275,6 +323,9 @@ fn delete(lab: &Lab, request: &KubeRequest, options: &Value, dry: bool) -> Respo
             return response::precondition(request.kind, &request.name, field, wanted, actual);
         }
     }
+    if let Some(denial) = deny(lab, request, (&Value::Null, &object), options, dry) {
+        return denial;
+    }
     if dry {
         return response::json_response(StatusCode::OK, &object);
     }
@@ -293,21 +344,19 @@ fn delete(lab: &Lab, request: &KubeRequest, options: &Value, dry: bool) -> Respo
     }
 }
 
-/// Deletes an object, after the contents of a namespace or CRD, or marks it for deletion if it has to
+/// Deletes an object, after the objects of a CRD, or marks it for deletion if it has to
 /// wait. The simulation does the rest.
 fn remove(lab: &Lab, request: &KubeRequest, object: &Value) {
     let namespace = object["metadata"]["namespace"].as_str().unwrap_or_default();
     let name = object["metadata"]["name"].as_str().unwrap_or_default();
     let now = jiff::Timestamp::now();
-    for kind in KINDS {
-        let contents = match request.kind.kind {
-            "Namespace" if kind.namespaced => lab
-                .world
-                .matching(kind.kind, |inner| inner["metadata"]["namespace"] == name),
-            CRD if format!("{}.{}", kind.plural, kind.group) == name => lab.world.all(kind.kind),
-            _ => Vec::new(),
-        };
-        for inner in contents {
+    let is_defined = |kind: &&ServedKind| format!("{}.{}", kind.plural, kind.group) == name;
+    if let Some(kind) = KINDS
+        .iter()
+        .find(is_defined)
+        .filter(|_| request.kind.kind == CRD)
+    {
+        for inner in lab.world.all(kind.kind) {
             let text = |field: &str| inner["metadata"][field].as_str().unwrap_or_default();
             garbage_collector::remove(&lab.world, kind.kind, text("namespace"), text("name"), now);
         }

@@ -44,6 +44,7 @@ pub(crate) fn tick(world: &World, at: Timestamp) {
         }
     }
     // Run after the workloads are updated, because a crashing provisioner creates no volumes.
+    super::garbage_collector::retry(world, at);
     provision::reconcile_pvcs(world, at);
     super::volumes::reconcile(world, at);
     argocd::controller::tick(world, at);
