@@ -5,6 +5,7 @@ mod checklist;
 mod commands;
 mod confirm;
 mod fix;
+mod guard_in_git;
 mod help;
 mod home;
 mod journal_search;
@@ -13,6 +14,7 @@ mod output;
 mod plugin;
 mod push_hook;
 mod subject;
+mod unattended;
 mod volume_operation;
 
 pub use crate::compat::cli::*;

@@ -261,6 +261,12 @@ impl Worker {
                 ui.send(event).await.ok();
             }
             Job::Record(record) => writes::record(self.journal(), record, ui).await,
+            Job::KeepVolumes => {
+                let (keeping, context) =
+                    (self.session.keeping.clone(), self.session.context().into());
+                tokio::spawn(keeping.keep_new(ctx, context, ui));
+            }
+            Job::RememberGuard(holds) => self.session.keeping.remember_guard(holds).await,
             Job::Totals(job) => self.session.read(job.run(ui)),
             Job::StoreIncidents(server, log) => drop(tokio::spawn(super::recent::store_incidents(
                 ctx, server, log, ui,

@@ -24,7 +24,7 @@ pub(crate) use exec::alertmanager::SilenceWriter;
 pub use exec::argocd::ArgoWriter;
 pub(crate) use exec::conflict::{Planner, PlannerError};
 pub(crate) use exec::executor::{Executor, NotStarted, Running};
-pub(crate) use exec::keeper::Keeper;
+pub(crate) use exec::keeper::{Keeper, NotKept};
 pub use exec::kube::KubeWriter;
 pub(crate) use exec::kube::apply_dry_run::{ApplyDryRun, ApplyMethod, ManifestChange};
 pub use exec::proxmox::PveWriter;
@@ -51,7 +51,7 @@ pub use model::outcome::Outcome;
 pub use model::target::Target;
 pub use model::tier::Tier;
 pub(crate) use model::{
-    data_effect::KeepOffer,
+    data_effect::{Exposure, KeepOffer},
     drift::{InGit, when_healed},
     git_way::{GitField, GitLookup, GitWay},
     plan::{OperationPlan, TargetDetails},
@@ -59,7 +59,7 @@ pub(crate) use model::{
 pub use model::{dry_run::DryRun, plan::DataAtRisk, refusal::Refusal, sync_options::SyncOptions};
 pub(crate) use operation::proxmox::plan::{GuestOptions, plan as plan_guests};
 pub(crate) use planner::{
-    impact::{gitops::describe_sources, ownership::CRD},
+    impact::{gitops::describe_sources, kept::outside_the_gate, ownership::CRD},
     plan_change, plan_operation,
     replan::{NotPlanned, PlanInputs},
 };

@@ -5,7 +5,8 @@ use std::{fs, time::Duration};
 
 use super::{context::Ctx, journal, snapshot::kube_settings};
 use crate::{
-    inventory::{Exclusions, Keeping},
+    insight::volumes::guard::Guard,
+    inventory::{Exclusions, Inventory, Keeping},
     journal::Journal,
     redbutton::{
         given_up,
@@ -30,12 +31,26 @@ pub(crate) fn choice_of(ctx: &Ctx) -> Keeping {
                 classes: volumes.exclude_classes,
             },
             choice: choice::read(&file),
+            guard_held: choice::guard_held(&file),
             file: Some(file),
             ..Keeping::default()
         })
     };
     let is_live = ctx.globals.dump.is_none();
     is_live.then(read).flatten().unwrap_or_default()
+}
+
+/// Stores whether the guard holds, if an inventory has read that, and gives it what is stored then.
+pub(crate) fn remember_guard(inventory: &mut Inventory) {
+    let (keeping, holds) = (inventory.keeping(), Guard::of(inventory).is_holding());
+    if let Some((file, holds)) = keeping.file.as_deref().zip(holds) {
+        choice::remember_guard(file, holds);
+        inventory.set_keeping(Keeping {
+            choice: choice::read(file),
+            guard_held: holds,
+            ..keeping.clone()
+        });
+    }
 }
 
 /// The stored choice and the journal's volumes, as they were last read.
@@ -83,9 +98,10 @@ impl KeepingWatch {
     pub(crate) fn refresh(&mut self) -> bool {
         let current = &mut self.current;
         let mut differs = false;
-        if let Some(choice) = current.file.as_deref().map(choice::read) {
-            differs = choice != current.choice;
-            current.choice = choice;
+        if let Some(file) = &current.file {
+            let (choice, guard_held) = (choice::read(file), choice::guard_held(file));
+            differs = choice != current.choice || guard_held != current.guard_held;
+            (current.choice, current.guard_held) = (choice, guard_held);
         }
         let Some(source) = &mut self.journal else {
             return differs;

@@ -11,8 +11,8 @@ use super::{
 use crate::{
     inventory::KeepChoice,
     redbutton::{
-        ArgoWriter, DryRun, Executor, Keeper, KubeWriter, OperationPlan, PveWriter, SilenceWriter,
-        Stop, Target, Writer,
+        ArgoWriter, DryRun, Executor, Keeper, KubeWriter, NotKept, OperationPlan, PveWriter,
+        SilenceWriter, Stop, Target, Writer, keep::KeepRules,
     },
     sources::{
         kube::{ConnectError, KubeSettings},
@@ -129,6 +129,12 @@ pub(crate) fn executor(ctx: &Ctx, who: &str) -> Executor {
     }))
 }
 
+/// Keeps the newly bound volumes of a context, if the user has chosen that and is not read-only. Returns
+/// their number.
+pub(crate) async fn keep_new_volumes(ctx: &Ctx, context: &str) -> Result<usize, NotKept> {
+    executor(ctx, "").keep_new_volumes(context).await
+}
+
 /// Connects to the cluster of a context, if the user keeps its volumes.
 async fn keeper(mut ctx: Ctx, context: String) -> Option<Keeper> {
     ctx.globals.context = Some(context.clone());
@@ -138,13 +144,17 @@ async fn keeper(mut ctx: Ctx, context: String) -> Option<Keeper> {
     }
     let writer = kube_writer(&ctx, &context, Stop::default()).await;
     Some(Keeper {
+        rules: KeepRules::of(&keeping),
         file: keeping.file?,
-        exclusions: keeping.exclusions,
         writer: writer.map_err(Into::into),
     })
 }
 
-async fn kube_writer(ctx: &Ctx, context: &str, stop: Stop) -> Result<Box<KubeWriter>, WriterError> {
+pub(crate) async fn kube_writer(
+    ctx: &Ctx,
+    context: &str,
+    stop: Stop,
+) -> Result<Box<KubeWriter>, WriterError> {
     // the kubeconfig's current context may have changed since the plan was shown
     let settings = KubeSettings {
         context: Some(context.to_owned()),

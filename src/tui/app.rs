@@ -182,6 +182,7 @@ pub(super) struct Derived {
     /// Whether a job is computing the next totals.
     awaits_totals: bool,
     pub capacity: CapacityRefresh,
+    pub keeping: super::keeping::Followed,
     /// The entries of the open timeline. `changes_of` holds the inputs that they were computed
     /// from.
     pub changes: Vec<Arc<TimedChange>>,
@@ -445,7 +446,8 @@ impl App {
         Job::Totals(Box::new(self.next_totals()))
     }
 
-    pub(super) fn set_totals(&mut self, totals: Totals) {
+    pub(super) fn set_totals(&mut self, mut totals: Totals) {
+        super::keeping::follow(self, std::mem::take(&mut totals.seen));
         self.derived.totals = totals;
         self.derived.awaits_totals = false;
         self.derived.generation += 1;

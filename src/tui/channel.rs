@@ -108,6 +108,10 @@ pub(crate) enum Job {
         /// The user who runs the command.
         who: String,
     },
+    /// Keep the newly bound volumes.
+    KeepVolumes,
+    /// Store whether the guard holds.
+    RememberGuard(bool),
     /// Add a pattern to the list of approved commands.
     Learn {
         pattern: String,
@@ -209,6 +213,8 @@ impl Job {
             | Self::AcknowledgeSwitch
             | Self::StoreIncidents(..)
             | Self::CommitSubjects(_)
+            | Self::KeepVolumes
+            | Self::RememberGuard(_)
             | Self::Totals(_) => return None,
             Self::Assistant(id, _) => Event::Assistant(id, AssistantReply::Failed(reason.into())),
             Self::Fix(request) => Event::Fix(request.refuse(reason)),

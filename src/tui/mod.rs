@@ -13,6 +13,7 @@ mod fix;
 mod forwards;
 mod incidents;
 mod interactive;
+mod keeping;
 mod keymap;
 mod kinds;
 mod local_time;

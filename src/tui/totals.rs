@@ -6,7 +6,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use super::{channel::Event, node_names::NodeNames, queue::EventSender};
+use super::{channel::Event, keeping::Seen, node_names::NodeNames, queue::EventSender};
 use crate::{
     domain::{Profile, Text, Time},
     insight::{
@@ -44,6 +44,8 @@ pub(crate) struct Totals {
     pub backups: CachedGaps,
     /// Whether volumes outlive their PVCs, and how many do. `None` if that cannot be chosen.
     pub keeping: Option<Protection>,
+    /// What the console has to keep or remember. It is taken out when the totals arrive.
+    pub seen: Seen,
     /// The time it took to compute them.
     pub took: Duration,
     /// The version of the inventory and the time; `None` before the first computation.
@@ -124,6 +126,7 @@ impl TotalsJob {
             classes: capacity::classes(inventory, profile),
             forecasts: trends::forecasts(inventory, now),
             keeping: can_keep.then(|| Protection::of(inventory)),
+            seen: Seen::of(inventory),
             backups: self.backups,
             inputs: Some((inventory.version_without_repeats(), now)),
             took: began.elapsed(),

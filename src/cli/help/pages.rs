@@ -143,6 +143,10 @@ const PAGES: &[Page] = &[
     page("volumes keep", "context", &[
         ("redbutton volumes keep", "Make the data of every PVC outlive its deletion"),
     ]),
+    page("volumes guard", "context", &[
+        ("redbutton volumes guard --yes", "Protect new PVCs against kubectl, merges and assistants"),
+        ("redbutton volumes guard --remove", "Take the guard away"),
+    ]),
     page("volumes list", READS, &[
         ("redbutton volumes list -n shop", "See which volumes of a namespace are kept"),
     ]),

@@ -204,6 +204,7 @@ impl Scanner {
             .iter()
             .filter_map(|subject| scan.diagnoses.get(subject));
         self.needs.on_screen = Reads::plan(input, on_screen.map(|found| &***found));
+        self.needs.on_screen.add_owners(input.inventory);
         self.needs.wanted = scan.wanted();
         self.needs.sampled = sampled_logs(input.inventory, None);
         let count = if is_large(input.inventory) {

@@ -6,7 +6,7 @@ use std::{io, path::PathBuf, time::Instant};
 use tracing::{Instrument, Span};
 
 use super::{
-    keeper::{self, FindKeeper, NotKept},
+    keeper::{self, FindKeeper, NotKept, Occasion},
     progress_entry::ProgressEntry,
 };
 use crate::{
@@ -83,6 +83,19 @@ impl Executor {
         }
     }
 
+    /// Keeps the newly bound volumes of a context, which the user's choice has confirmed. Returns their number.
+    pub(crate) async fn keep_new_volumes(&self, context: &str) -> Result<usize, NotKept> {
+        let find = self.find_keeper.as_ref().ok_or(NotKept::Off)?;
+        let keeper = find(context).await.ok_or(NotKept::Off)?;
+        let (id, who) = (&new_id(Time::now()), &self.user);
+        let occasion = Occasion { id, who, context };
+        Ok(keeper
+            .keep(&[], &self.journal, &occasion)
+            .await?
+            .to_keep
+            .len())
+    }
+
     /// Keeps the volumes. A failure stops a change that relies on it, and is a notice for any other.
     async fn keep_volumes(
         &self,
@@ -94,7 +107,7 @@ impl Executor {
             _ => None,
         };
         let kept = match keeper {
-            Some(keeper) => keeper.keep(change, &self.journal, intent).await,
+            Some(keeper) => keeper.keep_before(change, &self.journal, intent).await,
             None => Err(NotKept::Off),
         };
         match kept {

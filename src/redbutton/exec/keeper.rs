@@ -1,4 +1,4 @@
-//! Keeps the newly bound volumes of a cluster before a change is sent.
+//! Keeps the newly bound volumes of a cluster: when they are seen, and before a change is sent.
 
 use std::{error::Error, io, path::PathBuf};
 
@@ -7,11 +7,11 @@ use futures::future::BoxFuture;
 use super::kube::session::Session;
 use crate::{
     domain::{Key, Time},
-    inventory::{Exclusions, KeepChoice},
+    inventory::KeepChoice,
     journal::{EntryKind, Journal, Record},
     redbutton::{
         KubeWriter, Outcome, Route, Summary,
-        keep::{Backlog, KeepError, choice, target_of},
+        keep::{Backlog, KeepError, KeepRules, choice, target_of},
         model::outcome::WaitResult,
         operation::Operation,
     },
@@ -24,8 +24,15 @@ pub(crate) type FindKeeper = Box<dyn Fn(&str) -> BoxFuture<'static, Option<Keepe
 pub(crate) struct Keeper {
     /// The file that stores the choice.
     pub file: PathBuf,
-    pub exclusions: Exclusions,
+    pub rules: KeepRules,
     pub writer: Result<Box<KubeWriter>, Box<dyn Error + Send + Sync>>,
+}
+
+/// The change or the sighting that volumes are kept for, as the journal names it.
+pub(super) struct Occasion<'a> {
+    pub id: &'a str,
+    pub who: &'a str,
+    pub context: &'a str,
 }
 
 /// The reason why the volumes that a change may delete are not kept.
@@ -44,6 +51,7 @@ pub(crate) enum NotKept {
 pub(super) fn precedes(change: &Summary) -> bool {
     let others = [
         Operation::KEEP_VOLUMES,
+        Operation::GUARD_VOLUMES,
         Operation::RETAIN_VOLUME,
         Operation::UNKEEP_VOLUMES,
         Operation::SILENCE,
@@ -55,16 +63,40 @@ pub(super) fn precedes(change: &Summary) -> bool {
 }
 
 impl Keeper {
-    /// Keeps the volumes before a change with this intent, and stores whether that succeeded.
-    pub(super) async fn keep(
+    /// Keeps the volumes before a change with this intent.
+    pub(super) async fn keep_before(
         self,
         change: &Summary,
         journal: &Journal,
         intent: &Record,
     ) -> Result<(), NotKept> {
+        let staying = change.volumes.all_pvcs().filter(|pvc| pvc.is_kept());
+        let staying: Vec<&Key> = staying.map(|pvc| &pvc.pvc).collect();
+        let Record {
+            id, who, context, ..
+        } = intent;
+        let backlog = self
+            .keep(&staying, journal, &Occasion { id, who, context })
+            .await?;
+        match staying
+            .into_iter()
+            .find(|pvc| backlog.left_alone.contains(pvc))
+        {
+            Some(pvc) => Err(NotKept::LeftAlone(pvc.clone())),
+            None => Ok(()),
+        }
+    }
+
+    /// Keeps the volumes, and stores whether that succeeded.
+    pub(super) async fn keep(
+        self,
+        deleted: &[&Key],
+        journal: &Journal,
+        occasion: &Occasion<'_>,
+    ) -> Result<Backlog, NotKept> {
         let result = match self.writer {
             Ok(writer) => {
-                let kept = keep_new(&writer, &self.exclusions, journal, intent).await;
+                let kept = keep_new(&writer, &self.rules, deleted, journal, occasion).await;
                 kept.map_err(|err| Box::new(err) as Box<dyn Error + Send + Sync>)
             }
             Err(err) => Err(err),
@@ -80,33 +112,29 @@ impl Keeper {
         {
             tracing::warn!(%err, "the state of the keeping cannot be stored");
         }
-        let left_alone = result.map_err(NotKept::Failed)?;
-        let mut shown = change.volumes.all_pvcs();
-        match shown.find(|pvc| pvc.is_kept() && left_alone.contains(&pvc.pvc)) {
-            Some(pvc) => Err(NotKept::LeftAlone(pvc.pvc.clone())),
-            None => Ok(()),
-        }
+        result.map_err(NotKept::Failed)
     }
 }
 
-/// Sets Retain as a change of its own in the journal. Returns the PVCs that were left alone.
+/// Sets Retain as a change of its own in the journal. Returns what there was to do.
 async fn keep_new(
     writer: &KubeWriter,
-    exclusions: &Exclusions,
+    rules: &KeepRules,
+    deleted: &[&Key],
     journal: &Journal,
-    next: &Record,
-) -> Result<Vec<Key>, KeepError> {
-    let id = format!("{}-keep", next.id);
+    occasion: &Occasion<'_>,
+) -> Result<Backlog, KeepError> {
+    let id = format!("{}-keep", occasion.id);
     let record = |kind| Record {
-        who: next.who.clone(),
-        context: next.context.clone(),
+        who: occasion.who.into(),
+        context: occasion.context.into(),
         command: "redbutton volumes keep".into(),
         ..Record::new(kind, &id, &Time::now().to_string())
     };
     let mut intent = record(EntryKind::Intent);
-    intent.reason = "newly bound volumes are kept before every change".into();
+    intent.reason = "newly bound volumes are kept".into();
     let reading = Session::confirmed(writer, journal, &intent, &|_| {});
-    let backlog = Backlog::read(&reading, exclusions).await?;
+    let backlog = Backlog::read(&reading, rules, deleted).await?;
     let pvs = backlog.to_keep.iter();
     intent.objects = pvs.map(|pv| target_of(pv).recorded()).collect();
     let in_flight: Option<io::Result<_>> =
@@ -124,5 +152,5 @@ async fn keep_new(
             ..record(EntryKind::Outcome)
         })?;
     }
-    done.map(|_| backlog.left_alone)
+    done.map(|_| backlog)
 }

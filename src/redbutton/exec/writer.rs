@@ -10,6 +10,7 @@ use super::{
     },
 };
 use crate::{
+    insight::volumes::guard::refusal::Refusal,
     journal::{Journal, Record},
     redbutton::{
         ArgoWriter, Authorized, DryRun, Executor, KubeWriter, OperationPlan, Outcome, PveWriter,
@@ -25,6 +26,19 @@ use crate::{
 
 /// The maximum number of new plans for a target that is edited during its dry runs.
 const MAX_NEW_PLANS: usize = 3;
+
+const GUARDED: &str =
+    "the guard refuses it until redbutton has kept the volumes, which it does first";
+
+/// Whether a refusal is the guard's, and ends with what the gate does before it sends the plan.
+fn is_kept_first(plan: &OperationPlan, message: &str) -> bool {
+    match Refusal::find(message) {
+        Some(Refusal::Pvc(_)) => plan.keeping.is_relied_on,
+        // the gate also marks its temporary volumes
+        Some(Refusal::Namespace(_)) => true,
+        Some(Refusal::Retain { .. }) | None => false,
+    }
+}
 
 /// The end of a confirmed plan.
 pub(crate) struct Executed {
@@ -99,6 +113,9 @@ impl<'a> Writer<'a> {
             match self.check_call(plan, &planned, kube_calls).await {
                 DryRun::Passed => {}
                 incomplete @ (DryRun::None | DryRun::Partly(_)) => result = incomplete,
+                DryRun::Refused(message) if is_kept_first(plan, &message) => {
+                    result = DryRun::Partly(GUARDED.into());
+                }
                 failure @ (DryRun::Refused(_) | DryRun::Unknown(_)) => return failure,
             }
         }

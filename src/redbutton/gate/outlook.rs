@@ -8,7 +8,7 @@ use crate::{
     domain::{CompactSort, Kind, join_truncated},
     redbutton::{
         DataAtRisk, DryRun, ImpactLevel, ImpactLine, Tier,
-        model::{impact_line::open_question, stakes::Loss},
+        model::{data_effect::Exposure, impact_line::open_question, stakes::Loss},
     },
     text::{capitalized, fit, width},
 };
@@ -274,6 +274,8 @@ impl Summary {
             "find the data in the storage, and bind it by hand".into()
         } else if deleted().next().is_some() || !backups.is_empty() {
             restore
+        } else if pvcs().any(|pvc| pvc.exposure == Exposure::Guarded) {
+            "while the guard refuses the deletion, take the change back. Later, run `redbutton volumes rebind`".into()
         } else if pvcs().any(|pvc| pvc.is_kept()) {
             "open the menu of the kept PV, and bring the volume back".into()
         } else {

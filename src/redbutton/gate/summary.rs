@@ -61,6 +61,8 @@ pub(crate) struct Summary {
     pub is_approved: bool,
     /// Whether it may delete volumes in a way that was not computed.
     pub is_uncertain: bool,
+    /// Whether `y` confirms it whatever its tier is, because it prunes PVCs whose data stays.
+    pub takes_yes: bool,
     /// What the number in its confirmation text counts.
     pub count: Count,
     /// The text to type if its targets and volumes ask for none.
@@ -138,6 +140,7 @@ impl Summary {
             is_check: false,
             is_approved: false,
             is_uncertain: false,
+            takes_yes: false,
             count: Count::Targets,
             word: String::new(),
             former_word: String::new(),
@@ -191,6 +194,7 @@ impl Summary {
             undo: plan.undo(),
             differences: plan.differences.clone(),
             is_routine: plan.is_routine(),
+            takes_yes: plan.takes_yes(),
             checks: dry_run.describe_for(plan.operation),
             dry_run,
             count: match plan.evicted.iter().map(Vec::len).sum() {

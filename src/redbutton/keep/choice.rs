@@ -1,5 +1,6 @@
 //! The stored choice to keep the volumes of a cluster: one file for each API server, which exists while
-//! the choice holds. It is empty unless the last attempt failed, and then has the reason.
+//! the choice holds. It is empty unless the last attempt failed, and then has the reason. A second
+//! file exists while the guard was last seen to hold.
 
 use std::{
     fs,
@@ -41,6 +42,31 @@ pub(in crate::redbutton) fn write(file: &Path, choice: &KeepChoice) -> io::Resul
             io::ErrorKind::NotFound => Ok(()),
             _ => Err(err),
         }),
+    }
+}
+
+fn guard_file(file: &Path) -> PathBuf {
+    file.with_extension("guard")
+}
+
+/// Whether the guard held when it was last read.
+pub(crate) fn guard_held(file: &Path) -> bool {
+    guard_file(file).exists()
+}
+
+/// Stores whether the guard holds, for when the cluster cannot be read. Whoever installed it has agreed to
+/// keeping, so a guard that is first seen also makes that choice on this machine.
+pub(crate) fn remember_guard(file: &Path, holds: bool) {
+    let stored = match (guard_held(file), holds) {
+        (false, true) if read(file) == KeepChoice::Off => {
+            write(file, &KeepChoice::On).and_then(|()| replace(&guard_file(file), ""))
+        }
+        (false, true) => replace(&guard_file(file), ""),
+        (true, false) => fs::remove_file(guard_file(file)),
+        _ => Ok(()),
+    };
+    if let Err(err) = stored {
+        tracing::warn!(%err, "the state of the guard cannot be stored");
     }
 }
 

@@ -2,10 +2,11 @@
 //! PV again. `insight::volumes::keeping` decides which volumes are kept.
 
 pub(crate) mod choice;
+pub(crate) mod guard;
 mod manifest;
 pub(in crate::redbutton) mod pvc_record;
 
-use std::io;
+use std::{collections::BTreeSet, io};
 
 use serde_json::{Value, json};
 
@@ -18,8 +19,8 @@ use crate::{
     domain::{Key, Kind, Object, ObjectRef, Volume, counted},
     insight::volumes::{
         keeping::{
-            BoundVolumes, KEPT_FROM, LeftAlone, PROVISIONED_BY, RETAIN, bound_pvc, is_bound,
-            is_kept, note::UseNote, why_left_alone,
+            BoundVolumes, FREE, KEPT_FROM, LEFT_ALONE, LeftAlone, RETAIN, is_bound, is_kept,
+            lacks_note,
         },
         released::DISPLACED,
     },
@@ -145,6 +146,8 @@ async fn keep_marked(
     if policy != RETAIN {
         annotations[KEPT_FROM] = policy.clone();
     }
+    annotations[FREE] = Value::Null;
+    annotations[LEFT_ALONE] = Value::Null;
     if let Some(mark) = mark {
         annotations[mark] = pv["spec"]["claimRef"]["uid"].clone();
     }
@@ -163,8 +166,33 @@ async fn keep_marked(
     Ok(kept)
 }
 
+/// The patch that gives a kept PV the policy Delete, with the annotation by which the guard allows that.
+pub(in crate::redbutton) fn give_up_patch(name: &str) -> Value {
+    json!({
+        "metadata": {"annotations": {FREE: name}},
+        "spec": {"persistentVolumeReclaimPolicy": "Delete"},
+    })
+}
+
+/// What decides which volumes are written to.
+#[derive(Clone, Debug)]
+pub(crate) struct KeepRules {
+    pub exclusions: Exclusions,
+    /// Whether the guard is in the cluster, and needs the marks of the volumes that are left alone.
+    pub is_guarded: bool,
+}
+
+impl KeepRules {
+    pub(crate) fn of(keeping: &Keeping) -> Self {
+        Self {
+            exclusions: keeping.exclusions.clone(),
+            is_guarded: keeping.guard_held,
+        }
+    }
+}
+
 /// What it takes to keep the volumes of a cluster, by the lists of its API server.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(in crate::redbutton) struct Backlog {
     /// The PVs to set to Retain.
     pub to_keep: Vec<Value>,
@@ -172,19 +200,23 @@ pub(in crate::redbutton) struct Backlog {
     to_note: Vec<Value>,
     /// The other PVs with Retain whose present manifest is not in the journal.
     to_save: Vec<Value>,
+    /// The PVs without Retain whose PVC is temporary or excluded, and that do not say so.
+    to_mark: Vec<Value>,
     /// The PVCs whose volumes stay as they are, without Retain.
     pub left_alone: Vec<Key>,
 }
 
 impl Backlog {
-    /// Lists the PVs, and the PVCs if any PV may have to be kept.
+    /// Lists the PVs, and the PVCs if any PV may have to be kept. The guard would refuse to delete the PVCs in
+    /// `deleted`, so their volumes are kept even if Argo CD manages them.
     pub(in crate::redbutton) async fn read(
         session: &Session<'_>,
-        exclusions: &Exclusions,
+        rules: &KeepRules,
+        deleted: &[&Key],
     ) -> Result<Self, KeepError> {
         let mut cluster = Inventory::new();
         cluster.set_keeping(Keeping {
-            exclusions: exclusions.clone(),
+            exclusions: rules.exclusions.clone(),
             ..Keeping::default()
         });
         let pvs = list(session, &mut cluster, (Kind::Volume, "PVs"), VOLUMES).await?;
@@ -196,34 +228,39 @@ impl Backlog {
             list(session, &mut cluster, (Kind::Claim, "PVCs"), CLAIMS).await?;
         }
         let bound = BoundVolumes::of(&cluster);
-        let (retained, mut to_keep): (Vec<Value>, Vec<Value>) = pvs
-            .into_iter()
-            .partition(|pv| pv["spec"]["persistentVolumeReclaimPolicy"] == RETAIN);
-        to_keep.retain(|found| {
-            let mut wanted = bound.to_keep.iter();
-            wanted.any(|(pv, _)| **pv.meta.name() == *metadata(found, "name"))
-        });
-        let (to_note, retained): (Vec<Value>, Vec<Value>) =
-            retained.into_iter().partition(|found| {
-                let pv = cluster.volumes.find("", metadata(found, "name"));
-                let pv = pv.filter(|pv| lacks_note(pv));
-                let reason = pv
-                    .and_then(|pv| Some(why_left_alone(pv, bound_pvc(&cluster, pv)?, exclusions)));
-                matches!(reason, Some(None | Some(LeftAlone::Temporary(_))))
+        let (refused, left_alone): (Vec<_>, Vec<_>) =
+            bound.left_alone.iter().partition(|(_, pvc, reason)| {
+                let is_in_git = matches!(reason, LeftAlone::InGit(_));
+                rules.is_guarded && is_in_git && deleted.contains(&&pvc.meta.key)
             });
-        let saved = match session.journal().filter(|_| !retained.is_empty()) {
-            Some((journal, context)) => {
-                saved_volumes(&journal.entries()?, context, session.server())
-            }
-            None => Vec::new(),
+        let to_keep = bound.to_keep.iter().map(|(pv, _)| *pv);
+        let to_keep = names(to_keep.chain(refused.iter().map(|(pv, ..)| *pv)));
+        let to_note = names(bound.to_note(&cluster));
+        let to_mark = names(bound.to_mark().filter(|_| rules.is_guarded));
+        let mut backlog = Self {
+            left_alone: left_alone
+                .iter()
+                .map(|(_, pvc, _)| pvc.meta.key.clone())
+                .collect(),
+            ..Self::default()
         };
-        let left_alone = bound.left_alone.iter();
-        Ok(Self {
-            to_keep,
-            to_note,
-            to_save: manifest::unsaved(retained, &saved),
-            left_alone: left_alone.map(|(_, pvc, _)| pvc.meta.key.clone()).collect(),
-        })
+        for pv in pvs {
+            match metadata(&pv, "name") {
+                name if to_keep.contains(name) => backlog.to_keep.push(pv),
+                name if to_note.contains(name) => backlog.to_note.push(pv),
+                name if to_mark.contains(name) => backlog.to_mark.push(pv),
+                _ if pv["spec"]["persistentVolumeReclaimPolicy"] == RETAIN => {
+                    backlog.to_save.push(pv)
+                }
+                _ => {}
+            }
+        }
+        if let Some((journal, context)) = session.journal().filter(|_| !backlog.to_save.is_empty())
+        {
+            let saved = saved_volumes(&journal.entries()?, context, session.server());
+            backlog.to_save = manifest::unsaved(backlog.to_save, &saved);
+        }
+        Ok(backlog)
     }
 
     /// Keeps the volumes one by one, and describes what was done.
@@ -253,6 +290,7 @@ impl Backlog {
         for pv in &self.to_save {
             manifest::save(session, pv)?;
         }
+        mark_left_alone(session, &self.to_mark).await?;
         Ok(format!(
             "set Retain on {} and journalled {}",
             counted(kept, "PV"),
@@ -261,11 +299,33 @@ impl Backlog {
     }
 }
 
-/// A PV that someone made by hand with Retain is never written to.
-fn lacks_note(pv: &Volume) -> bool {
-    let annotations = &pv.meta.annotations;
-    (annotations.has(PROVISIONED_BY) || annotations.has(KEPT_FROM))
-        && UseNote::of_last_pvc(pv).is_none()
+fn names<'a>(pvs: impl Iterator<Item = &'a Volume>) -> BTreeSet<&'a str> {
+    pvs.map(|pv| &**pv.meta.name()).collect()
+}
+
+/// Marks PVs so that the guard lets their namespace be deleted. No data depends on that, so one that cannot be
+/// patched is skipped.
+async fn mark_left_alone(session: &Session<'_>, pvs: &[Value]) -> io::Result<()> {
+    let mut marked = Vec::new();
+    for pv in pvs {
+        let annotations = json!({LEFT_ALONE: pv["spec"]["claimRef"]["uid"]});
+        let patch = json!({"metadata": {"uid": metadata(pv, "uid"), "annotations": annotations}});
+        if session
+            .patch(&volume_path(metadata(pv, "name")), patch)
+            .await
+            .is_ok()
+        {
+            marked.push(target_of(pv).recorded());
+        }
+    }
+    if marked.is_empty() {
+        return Ok(());
+    }
+    session.note(
+        marked,
+        "marked as temporary or excluded, for the guard",
+        Vec::new(),
+    )
 }
 
 /// Lists a kind, and also adds its objects to `cluster`.

@@ -15,10 +15,23 @@ pub(crate) struct DeletedPvc {
     pub uid: Text,
     /// What happens to its data in the storage.
     pub data: DataAtRisk,
+    pub exposure: Exposure,
     pub backup: Coverage,
     /// Whether its namespace is deleted too.
     pub with_namespace: bool,
     pub by: DeletedBy,
+}
+
+/// What stands between the deletion of a bound PVC and the loss of its data, best first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Exposure {
+    /// Its PV was read with Retain.
+    Kept,
+    /// The gate sets Retain before it sends the change.
+    KeptFirst,
+    /// The API server refuses the deletion until the PV has Retain.
+    Guarded,
+    Exposed,
 }
 
 /// A sealing key, or a Secret that its writer cannot write again, which a change deletes.
@@ -78,7 +91,7 @@ impl DeletedPvc {
         self.data == DataAtRisk::Lost && self.backup.status != BackupStatus::Proven
     }
 
-    /// Whether its volume outlives it.
+    /// Whether its data stays. Only its exposure says whether its PV has Retain yet.
     pub(crate) fn is_kept(&self) -> bool {
         self.data == DataAtRisk::Stays
     }
@@ -225,6 +238,7 @@ mod tests {
                 pvc: Key::new("db", name),
                 uid: (*name).into(),
                 data: DataAtRisk::Lost,
+                exposure: Exposure::Exposed,
                 backup: Coverage::new(BackupStatus::Proven, "a snapshot"),
                 with_namespace: false,
                 by: DeletedBy::Change,

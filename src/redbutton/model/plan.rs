@@ -16,7 +16,7 @@ use crate::{
     redbutton::{
         AffectedObject, AppPart, ImpactLevel, ImpactLine, Rules, Target, Tier,
         operation::{
-            Operation,
+            AppOperation, Operation,
             guided::GuidedRequest,
             proxmox::terms::GuestTerms,
             spec::{Batch, Drift},
@@ -93,6 +93,7 @@ pub(crate) struct OperationPlan {
     pub(in crate::redbutton) prunes_nothing: bool,
     /// Whether it is a sync with force or replace.
     pub(in crate::redbutton) may_recreate: bool,
+    pub(in crate::redbutton) typing: Typing,
     /// The pods that a drain evicts, one list per node.
     pub evicted: Vec<Vec<Target>>,
     pub apps: AppPart,
@@ -155,6 +156,17 @@ pub(in crate::redbutton) enum Certainty {
     WithinReach,
 }
 
+/// What decides whether a plan that deletes PVCs takes a typed text.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::redbutton) enum Typing {
+    /// All that it does.
+    Effect,
+    /// Its data alone, because nothing else of it is asked about.
+    Data,
+    /// The tier that the user has configured.
+    Configuration,
+}
+
 /// The default cool-down in seconds.
 pub(in crate::redbutton) const COOL_DOWN: i64 = 5;
 
@@ -191,6 +203,7 @@ impl OperationPlan {
             certainty: Certainty::Known,
             prunes_nothing: false,
             may_recreate: false,
+            typing: Typing::Effect,
             evicted: Vec::new(),
             apps: AppPart::default(),
             details: TargetDetails::default(),
@@ -204,6 +217,9 @@ impl OperationPlan {
         self.impact
             .extend(rules.describe_raise(self.operation.name(), self.tier));
         self.raise_tier(configured);
+        if rules.tier_of(self.operation.name(), Tier::Observe) >= Tier::Destroy {
+            self.typing = Typing::Configuration;
+        }
         self.cool_down_seconds = rules.cool_down();
     }
 
@@ -288,6 +304,36 @@ impl OperationPlan {
         self.unsaved > DataAtRisk::Nothing
             || !self.volumes.is_empty()
             || !self.lost_secrets.is_empty()
+    }
+
+    /// Whether it is a sync that deletes PVCs whose data stays, and that `y` confirms whatever its tier is.
+    pub(in crate::redbutton) fn takes_yes(&self) -> bool {
+        let results = || self.predictions.iter().map(|it| &it.result);
+        let is_mild = |result: &Prediction| {
+            matches!(result, Prediction::Pruned | Prediction::Unbound)
+                || result.tier() < Tier::Destroy
+        };
+        let only_prunes = match self.typing {
+            Typing::Effect => {
+                self.tier <= Tier::Destroy
+                    && !self.may_recreate
+                    && results().any(|result| *result == Prediction::Pruned)
+                    && results().all(is_mild)
+            }
+            Typing::Data => true,
+            Typing::Configuration => false,
+        };
+        matches!(self.operation, Operation::App(AppOperation::Sync(_)))
+            && only_prunes
+            && self.deletes_only_pvcs_whose_data_stays()
+    }
+
+    fn deletes_only_pvcs_whose_data_stays(&self) -> bool {
+        self.unsaved == DataAtRisk::Nothing
+            && self.lost_secrets.is_empty()
+            && self.destructions.is_empty()
+            && !self.volumes.is_empty()
+            && self.volumes.iter().all(|pvc| pvc.data != DataAtRisk::Lost)
     }
 
     /// Adds the impact lines, the results and the volumes of a change that this one causes.

@@ -312,6 +312,6 @@ impl AppOperation {
 }
 
 /// The patch that turns auto-sync on or off. Its prune and self-heal settings are kept.
-fn auto_sync_patch(on: bool) -> Value {
+pub(super) fn auto_sync_patch(on: bool) -> Value {
     json!({"spec": {"syncPolicy": {"automated": {"enabled": on}}}})
 }

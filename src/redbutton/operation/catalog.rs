@@ -20,7 +20,10 @@ impl Operation {
     pub(crate) const KEEP_VOLUMES: Self = Self::Guided(&keep::start::DEFINITION);
     pub(crate) const RETAIN_VOLUME: Self = Self::Guided(&keep::one::DEFINITION);
     pub(crate) const UNKEEP_VOLUMES: Self = Self::Guided(&keep::stop::DEFINITION);
+    pub(crate) const GUARD_VOLUMES: Self = Self::Guided(&keep::guard::INSTALL);
+    pub(crate) const UNGUARD_VOLUMES: Self = Self::Guided(&keep::guard::REMOVE);
     pub(crate) const FREE_VOLUME: Self = Self::Guided(&keep::free::DEFINITION);
+    pub(crate) const RECREATE_CLASS: Self = Self::Guided(&kubernetes::storage_class::DEFINITION);
     pub(crate) const REBIND_VOLUME: Self = Self::Guided(&rebind::DEFINITION);
 
     /// The operations whose tier the configuration can raise, each in its mildest form. That is all but
@@ -75,11 +78,14 @@ impl Operation {
         Self::FREE_VOLUME,
         Self::RETAIN_VOLUME,
         Self::KEEP_VOLUMES,
+        Self::GUARD_VOLUMES,
         Self::UNKEEP_VOLUMES,
+        Self::UNGUARD_VOLUMES,
         Self::Guided(&vm::cancel_migration::DEFINITION),
         Self::SNAPSHOT_VM,
         Self::Guided(&vm::force_stop::DEFINITION),
         Self::Guided(&vm::restore::DEFINITION),
+        Self::RECREATE_CLASS,
     ];
 
     /// The operations that an object offers in its current state, mildest first, apart from the

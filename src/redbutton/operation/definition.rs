@@ -148,6 +148,12 @@ impl Operation {
     pub(in crate::redbutton) fn can_be_routine(self) -> bool {
         let is_backup = [Self::BACK_UP_PVC, Self::BACK_UP_GUEST, Self::SNAPSHOT_VM].contains(&self);
         is_backup
+            || [
+                Self::KEEP_VOLUMES,
+                Self::GUARD_VOLUMES,
+                Self::RECREATE_CLASS,
+            ]
+            .contains(&self)
             || matches!(
                 self,
                 Self::Pod(_)
@@ -168,6 +174,7 @@ impl Operation {
             Self::REBIND_VOLUME,
             Self::RETAIN_VOLUME,
             Self::KEEP_VOLUMES,
+            Self::GUARD_VOLUMES,
         ]
         .contains(&self)
     }

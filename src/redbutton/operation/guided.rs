@@ -141,6 +141,7 @@ impl Operation {
         let adds_only = [
             Self::BACK_UP_PVC,
             Self::KEEP_VOLUMES,
+            Self::GUARD_VOLUMES,
             Self::RETAIN_VOLUME,
             Self::SILENCE,
         ]

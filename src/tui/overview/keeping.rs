@@ -4,7 +4,10 @@ use ratatui::text::Span;
 
 use super::{content::PaneLine, format::spread};
 use crate::{
-    insight::{Level, volumes::keeping::protection::Answer},
+    insight::{
+        Level,
+        volumes::{guard::POLICY, keeping::protection::Answer},
+    },
     text::clean,
     tui::{app::App, keymap::action::Act},
 };
@@ -18,9 +21,16 @@ pub(super) fn lines(app: &App, width: usize) -> Vec<PaneLine> {
     if app.inventory.volumes.is_empty() && app.inventory.classes.is_empty() {
         return Vec::new();
     }
+    let object = protection.new.object.as_ref();
+    let is_guard = object.is_some_and(|object| object.kind == POLICY);
     vec![
         line(app, &protection.present, "keeps", width),
-        line(app, &protection.new, "fixes", width),
+        line(
+            app,
+            &protection.new,
+            if is_guard { "guards" } else { "fixes" },
+            width,
+        ),
     ]
 }
 

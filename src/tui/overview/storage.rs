@@ -253,7 +253,7 @@ fn stuck_line(app: &App, claim: &Claim, width: usize) -> PaneLine {
 fn released_lines(app: &App, width: usize) -> Vec<PaneLine> {
     let mut volumes = released_volumes(&app.inventory);
     volumes.retain(|pv| is_shown(app, pv));
-    let is_temporary = |pv: &Volume| former_temporary_use(&app.inventory, pv).is_some();
+    let is_temporary = |pv: &Volume| former_temporary_use(pv).is_some();
     volumes.compact_sort_by_cached_key(|pv| is_temporary(pv));
     let listed = volumes.iter().take(RELEASED);
     let describe = |pv: &&Arc<Volume>| {

@@ -48,7 +48,7 @@ const EVERYTHING: usize = 5;
 type Row = (&'static str, &'static str, usize, i32, &'static str);
 
 #[rustfmt::skip]
-const COMMANDS: [Row; 20] = [
+const COMMANDS: [Row; 21] = [
     ("capture", "saved", EVERYTHING, 0, "review this capture"),
     ("report", "", EVERYTHING, 0, "No incidents in"),
     ("diagnose", "", EVERYTHING, 0, "No incidents in"),
@@ -64,7 +64,8 @@ const COMMANDS: [Row; 20] = [
     ("new vm", "demo --ssh-key key.pub", BACKENDS, 0, "kind: VirtualMachine"),
     ("new operator", "demo --chart checkout", BACKENDS, 0, "kind: ConfigMap"),
     ("volumes list", "", CLUSTER, 0, "media/sabnzbd-config"),
-    ("volumes keep", "", CLUSTER, 2, "will outlive their deletion"),
+    ("volumes keep", "media/ghost", CLUSTER, 2, "there is no PersistentVolumeClaim media/ghost"),
+    ("volumes guard", "", CLUSTER, 2, "will outlive their deletion"),
     ("volumes unkeep", "", CLUSTER, 2, "are not being kept"),
     ("volumes rebind", "pv-ghost", CLUSTER, 2, "there is no PersistentVolume pv-ghost"),
     ("volumes free", "pv-ghost", CLUSTER, 2, "there is no PersistentVolume pv-ghost"),

@@ -119,17 +119,18 @@ async fn a_volume_bound_after_the_choice_outlives_a_script() {
     let run = ["run", "--", script.to_str().unwrap()];
     let (code, printed) = in_terminal("reader", &run, "Proceed?", "yes");
     assert!(
-        code == 0 && printed.contains("volumes could not be kept"),
+        code != 0 && flat(&printed).contains("volumes could not be kept"),
         "{printed}"
     );
     let dialog = flat(&printed);
     assert!(
-        dialog.contains("it also runs if that fails") && !dialog.contains("their data stays"),
+        dialog.contains("redbutton first sets Retain") && !dialog.contains("their data stays"),
         "{printed}"
     );
     let deletion = "kubectl delete pvc new -n media";
     assert_eq!(explain(&cluster, deletion).await["override_required"], true);
-    assert_eq!(in_terminal("admin", &run, "Proceed?", "yes").0, 0);
+    let typed = "delete without a backup";
+    assert_eq!(in_terminal("admin", &run, typed, typed).0, 0);
     assert_eq!(
         explain(&cluster, deletion).await["override_required"],
         false

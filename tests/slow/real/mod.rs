@@ -13,6 +13,7 @@ mod describe;
 mod details;
 mod fix_dry_run;
 mod generated;
+mod guard;
 mod healthy_logs;
 mod keep;
 pub mod monitoring;

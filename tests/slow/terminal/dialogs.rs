@@ -42,6 +42,7 @@ const IN_DEMO: &[(&str, &str, &str, &str)] = &[
     ("claim.backup", "pvc", "grafana-data", "back up now"),
     ("claim.restore", "pvc", "plex-config", "restore"),
     ("volume.keep", "pvc", "plex-config", "keep all volumes"),
+    ("volume.guard", "pv", "plex-config", "install the guard"),
     ("volume.retain", "pvc", "plex-config", "keep this volume"),
     ("claim.delete", "pvc", "media-library", "delete the PVC"),
     ("machine.migrate", "vms", "build-runner", "migrate"),
@@ -112,6 +113,12 @@ const PREPARED: &[(&str, Subject, &str, &str)] = &[
         "twin-a",
         "renew the certificate",
     ),
+    (
+        "class.recreate",
+        ForcedClass,
+        "twin-a",
+        "recreate it with Retain",
+    ),
     ("claim.restore", Snapshot, "twin-a", "restore"),
     ("volume.free", OrphanedVolume, "twin-a", "free the volume"),
     (
@@ -152,6 +159,8 @@ const PREPARED: &[(&str, Subject, &str, &str)] = &[
     ("machine.start", StoppedVm, "twin-b", "start"),
     ("node.uncordon", CordonedNode, "wow-ocp-node3", "uncordon"),
 ];
+
+const UNGUARD: &str = "volume.unguard";
 
 fn demo(state: &tempfile::TempDir) -> Screen {
     let mut screen = Screen::open(&["--demo"], state.path());
@@ -280,6 +289,18 @@ fn dialogs_of_prepared_objects() {
 }
 
 #[test]
+fn dialog_of_removing_the_guard() {
+    let mut session = Session::open("");
+    assert_eq!(session.command(&["volumes", "guard", "--yes"]).end().0, 0);
+    let screen = &mut session.screen;
+    screen.wait("new PVCs are guarded");
+    screen.resize(24, 80);
+    screen.row("pv", "plex-config");
+    open(screen, "remove the guard");
+    assert_snapshot(screen, UNGUARD, "plex-config");
+}
+
+#[test]
 fn the_undo_line_follows_the_result() {
     if !is_installed("git") || !is_installed("kubectl") {
         return;
@@ -313,7 +334,9 @@ fn every_action_has_a_snapshot() {
     let listed = String::from_utf8(output.stdout).unwrap();
     let name = Regex::new(r"(?m)^[a-z]+\.[a-z-]+").unwrap();
     let has_row = |name: &str| {
-        IN_DEMO.iter().any(|row| row.0 == name) || PREPARED.iter().any(|row| row.0 == name)
+        name == UNGUARD
+            || IN_DEMO.iter().any(|row| row.0 == name)
+            || PREPARED.iter().any(|row| row.0 == name)
     };
     let others: Vec<&str> = name
         .find_iter(&listed)

@@ -9,16 +9,16 @@ use crate::common::{
 };
 
 const KEEP: &str = "\u{b}";
-const PVCS: &str = "/api/v1/namespaces/homer/persistentvolumeclaims";
-const PVS: &str = "/api/v1/persistentvolumes";
+pub(super) const PVCS: &str = "/api/v1/namespaces/homer/persistentvolumeclaims";
+pub(super) const PVS: &str = "/api/v1/persistentvolumes";
 
-fn shows(screen: &mut Screen, expected: &str) {
+pub(super) fn shows(screen: &mut Screen, expected: &str) {
     let unframed = |text: &str| flat(&text.replace('│', " "));
     screen.wait_until(expected, |text| unframed(text).contains(expected));
 }
 
 /// Creates a PVC that no pod uses, and returns the path of its PV.
-fn bind(session: &Session, name: &str, mut metadata: Value) -> String {
+pub(super) fn bind(session: &Session, name: &str, mut metadata: Value) -> String {
     metadata["name"] = json!(name);
     let spec = json!({"storageClassName": "lvms-vg1", "accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}});
     session.create(PVCS, json!({"metadata": metadata, "spec": spec}));
@@ -30,15 +30,15 @@ fn bind(session: &Session, name: &str, mut metadata: Value) -> String {
     format!("{PVS}/{}", pvc["spec"]["volumeName"].as_str().unwrap())
 }
 
-fn name_of(pv: &str) -> &str {
+pub(super) fn name_of(pv: &str) -> &str {
     pv.rsplit('/').next().unwrap()
 }
 
-fn policy(session: &Session, pv: &str) -> Value {
+pub(super) fn policy(session: &Session, pv: &str) -> Value {
     session.get(pv).unwrap()["spec"]["persistentVolumeReclaimPolicy"].clone()
 }
 
-fn release(session: &Session, name: &str, pv: &str) {
+pub(super) fn release(session: &Session, name: &str, pv: &str) {
     session.delete(&format!("{PVCS}/{name}"));
     session.until("the PV is released", pv, |pv| {
         pv.unwrap()["status"]["phase"] == "Released"
@@ -46,7 +46,7 @@ fn release(session: &Session, name: &str, pv: &str) {
 }
 
 /// Runs a subcommand that must succeed, and returns what it printed.
-fn succeeds(session: &Session, arguments: &[&str]) -> String {
+pub(super) fn succeeds(session: &Session, arguments: &[&str]) -> String {
     let (code, printed) = session.command(arguments).end();
     assert_eq!(code, 0, "{printed}");
     flat(&printed)
@@ -145,7 +145,8 @@ fn temporary_excluded_and_git_managed_volumes_are_left_alone() {
 
 #[test]
 fn the_gate_keeps_new_volumes_before_a_change_but_not_before_a_read() {
-    let mut session = Session::open("");
+    // a console that may write would keep them at once
+    let session = Session::with("", &["--read-only"]);
     keep(&session);
     let first = bind(&session, "first", json!({}));
     session.tool("oc");
@@ -160,47 +161,38 @@ fn the_gate_keeps_new_volumes_before_a_change_but_not_before_a_read() {
     let journal = session.journal();
     assert!(journal.find(name_of(&first)) < journal.find("cleanup.sh"));
     assert_eq!(manifests_of(&session, &first), 1);
-
-    let second = bind(&session, "second", json!({}));
-    session.screen.break_glass("a test");
-    session.act("deploy", "homer", "scale to 2", "was scaled to 2");
-    assert_eq!(policy(&session, &second), "Retain");
 }
 
 #[test]
 fn a_deletion_that_counted_on_a_failed_keeping_is_not_sent() {
-    let mut session = Session::open("");
+    // a console that may write would keep the volume at once
+    let mut session = Session::with("", &["--read-only"]);
     keep(&session);
-    // An open console sees the choice of another process up to a second later.
-    session.screen = session.another();
     let pv = bind(&session, "notes", json!({}));
-    let screen = &mut session.screen;
-    screen.wait("not kept: homer/notes");
-    screen.break_glass("a test");
-    screen.row("pvc", "homer notes");
-    screen.send(DELETE);
-    screen.wait("Type \"notes\"");
-    screen.make_ready();
+    session.tool("oc");
+    let deletion = ["run", "--", "oc", "delete", "pvc", "notes", "-n", "homer"];
+    let mut run = session.command(&deletion);
+    run.wait("Proceed? Type notes");
     session.outage("POST", "/deny?seconds=600");
-    session.screen.send("y");
-    shows(&mut session.screen, "volumes could not be kept");
-    shows(&mut session.screen, "nothing was done");
+    run.send("notes\r");
+    let printed = flat(&run.end().1);
+    assert!(
+        printed.contains("volumes could not be kept") && printed.contains("nothing was run"),
+        "{printed}"
+    );
 
     // The very next dialog no longer promises that the data stays.
     session.outage("DELETE", "");
-    session.screen.send(DELETE);
-    session.screen.close("lose the data of notes");
+    session.command(&deletion).wait("lose the data of notes");
 
     session.outage("POST", "/deny?seconds=600");
+    session.screen.wait("keeping failed");
     session.tool("cleanup.sh");
     let mut run = session.command(&["run", "--", "cleanup.sh"]);
-    run.wait("Proceed?");
+    shows(&mut run, "Keeping has failed");
+    run.wait("Type delete without a backup");
     run.send("yes\r");
-    let (code, printed) = run.end();
-    assert!(
-        code == 0 && printed.contains("volumes could not be kept"),
-        "{printed}"
-    );
+    assert_eq!(run.end().0, 1);
     let (_, doctor) = session.command(&["doctor"]).end();
     assert!(doctor.contains("keeping failed"), "{doctor}");
 

@@ -30,6 +30,7 @@ mod edit;
 mod failures;
 mod fix;
 mod forwards;
+mod guard;
 mod guest_backups;
 mod guest_shell;
 mod habits;
@@ -50,6 +51,7 @@ mod preferences;
 mod profile_rules;
 mod proxmox;
 mod rebind;
+mod rebind_syncs;
 mod requests;
 mod resources;
 mod restore;
@@ -66,6 +68,8 @@ mod urls;
 mod usage;
 mod user_commands;
 mod vm_operations;
+mod volume_history;
+mod waiting;
 
 const LEAVE_ALTERNATE_SCREEN: &str = "\u{1b}[?1049l";
 

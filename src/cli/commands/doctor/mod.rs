@@ -26,7 +26,7 @@ pub(crate) async fn run(ctx: &Ctx) -> Exit {
             monitoring::check(ctx, &snapshot.inventory, &mut checklist);
             latency::report(ctx, &snapshot, &checklist).await;
             kinds::check(&snapshot.inventory, &mut checklist);
-            volumes::check(&snapshot.inventory, &mut checklist);
+            volumes::check(ctx, &snapshot.inventory, &mut checklist).await;
             snapshot.exit(checklist.worst())
         }
         Err(exit) => {

@@ -1,4 +1,5 @@
-//! `redbutton volumes keep`: keeps the bound volumes, now and before every later change.
+//! `redbutton volumes keep`: keeps the bound volumes, now and from then on. It loses nothing and is what a
+//! refusal of the guard names, so it asks no question.
 
 use clap::Args;
 
@@ -17,9 +18,9 @@ pub(super) struct KeepArgs {
     #[arg(value_name = "NAMESPACE/PVC", value_parser = parse_key)]
     pvcs: Vec<Key>,
 
-    /// Do not ask for the confirmation
-    #[arg(short, long)]
-    yes: bool,
+    /// Has no effect, because keeping asks no question
+    #[arg(short = 'y', long = "yes")]
+    _yes: bool,
 }
 
 pub(super) async fn run(args: &KeepArgs, ctx: &Ctx) -> Result<Exit, Exit> {
@@ -28,10 +29,10 @@ pub(super) async fn run(args: &KeepArgs, ctx: &Ctx) -> Result<Exit, Exit> {
             ctx,
             Operation::KEEP_VOLUMES,
             |inventory| vec![cluster(inventory)],
-            args.yes,
+            true,
         )
         .await;
     }
     let pvcs = args.pvcs.iter().map(|pvc| Kind::Claim.at(pvc)).collect();
-    make(ctx, Operation::RETAIN_VOLUME, |_| pvcs, args.yes).await
+    make(ctx, Operation::RETAIN_VOLUME, |_| pvcs, true).await
 }

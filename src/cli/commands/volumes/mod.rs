@@ -1,6 +1,7 @@
-//! `redbutton volumes`: lists, keeps, rebinds and frees volumes. Each verb has a file.
+//! `redbutton volumes`: lists, keeps, guards, rebinds and frees volumes. Each verb has a file.
 
 mod free;
+mod guard;
 mod keep;
 mod list;
 mod rebind;
@@ -27,8 +28,10 @@ pub(crate) struct VolumesArgs {
 enum Verb {
     /// List the volumes, and whether each outlives its PVC (the default)
     List(list::ListArgs),
-    /// Set the reclaim policy Retain on the bound volumes, now and before every later change
+    /// Set the reclaim policy Retain on the bound volumes, now and whenever a new one is seen
     Keep(keep::KeepArgs),
+    /// Have the API server refuse to lose a volume, whichever client asks
+    Guard(guard::GuardArgs),
     /// Give the bound volumes their earlier reclaim policy, and stop keeping new ones
     Unkeep(unkeep::UnkeepArgs),
     /// Put a kept volume behind its former PVC, or behind another
@@ -45,6 +48,7 @@ pub(crate) async fn run(args: &VolumesArgs, ctx: &Ctx) -> Result<Exit, Exit> {
         None => list::run(&args.list, ctx).await,
         Some(Verb::List(args)) => list::run(args, ctx).await,
         Some(Verb::Keep(args)) => keep::run(args, ctx).await,
+        Some(Verb::Guard(args)) => guard::run(args, ctx).await,
         Some(Verb::Unkeep(args)) => unkeep::run(args, ctx).await,
         Some(Verb::Rebind(args)) => rebind::run(args, ctx).await,
         Some(Verb::Free(args)) => free::run(args, ctx).await,

@@ -5,7 +5,7 @@ use clap::Args;
 use crate::{
     cli::volume_operation::make,
     redbutton::operation::{Operation, keep::cluster},
-    runtime::{context::Ctx, exit::Exit},
+    runtime::{context::Ctx, exit::Exit, snapshot::gather_promptly},
 };
 
 /// Options of `volumes unkeep`.
@@ -17,11 +17,14 @@ pub(super) struct UnkeepArgs {
 }
 
 pub(super) async fn run(args: &UnkeepArgs, ctx: &Ctx) -> Result<Exit, Exit> {
-    make(
+    let exit = make(
         ctx,
         Operation::UNKEEP_VOLUMES,
         |inventory| vec![cluster(inventory)],
         args.yes,
     )
-    .await
+    .await?;
+    // The history must not go on taking these PVs for kept.
+    gather_promptly(ctx).await.ok();
+    Ok(exit)
 }

@@ -20,7 +20,7 @@ use crate::{
 /// The user name recorded as the initiator of an operation.
 const INITIATOR: &str = "redbutton";
 /// The annotation that requests a refresh.
-pub(super) const REFRESH: &str = "argocd.argoproj.io/refresh";
+pub(in crate::redbutton) const REFRESH: &str = "argocd.argoproj.io/refresh";
 
 /// Builds the request for an application. Refuses if the application has changed since it was
 /// shown.

@@ -3,7 +3,7 @@
 mod app;
 mod app_client;
 pub(super) mod app_deletion;
-mod app_patch;
+pub(in crate::redbutton) mod app_patch;
 pub(in crate::redbutton) mod apply_dry_run;
 mod blockers;
 pub(in crate::redbutton) mod drain;

@@ -12,6 +12,7 @@ use serde_json::{Value, json};
 use super::request::{JSON, KUBEVIRT_SUBRESOURCES, KubeCall, MERGE_PATCH, get};
 use crate::{
     domain::{Key, Time},
+    insight::volumes::guard::refusal::Refusal,
     journal::{EntryKind, Journal, Record},
     redbutton::{
         DryRun, KubeWriter, Target,
@@ -25,6 +26,10 @@ use crate::{
 };
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
+
+/// The longest wait for the guard to let a deletion pass. The server reads the PVs from a cache, which may
+/// not yet have the Retain that was just set.
+const GUARD_TIMEOUT: Duration = Duration::from_secs(3);
 
 const OUTDATED: &str = "it changed right after it was checked: try again";
 
@@ -86,7 +91,7 @@ pub(in crate::redbutton) struct Session<'a> {
 
 impl<'a> Session<'a> {
     /// A session that changes nothing.
-    pub(in crate::redbutton::exec) fn dry_run(writer: &'a KubeWriter) -> Self {
+    pub(in crate::redbutton) fn dry_run(writer: &'a KubeWriter) -> Self {
         Self {
             writer,
             confirmed: None,
@@ -207,19 +212,28 @@ impl<'a> Session<'a> {
             .await
     }
 
-    /// Replaces the status of an object, if the object still has the version in its `metadata`.
-    pub(in crate::redbutton) async fn update_status(
+    /// Replaces an object, if it still has the version in its `metadata`.
+    pub(in crate::redbutton) async fn replace(
         &self,
         path: &str,
         object: Value,
     ) -> Result<Value, RequestError> {
         self.send(KubeCall {
             method: "PUT",
-            path: format!("{path}/status"),
+            path: path.into(),
             content_type: JSON,
             body: object,
         })
         .await
+    }
+
+    /// Replaces the status of an object, if the object still has the version in its `metadata`.
+    pub(in crate::redbutton) async fn update_status(
+        &self,
+        path: &str,
+        object: Value,
+    ) -> Result<Value, RequestError> {
+        self.replace(&format!("{path}/status"), object).await
     }
 
     /// Deletes an object if it still has this UID.
@@ -262,6 +276,9 @@ impl<'a> Session<'a> {
             return self.writer.send(call, false).await;
         }
         let mut response = self.writer.send(call, self.confirmed.is_none()).await;
+        if self.confirmed.is_some() && awaits_keeping(&response) && self.guard_yields(call).await {
+            response = self.writer.send(call, false).await;
+        }
         let is_conflict = match &mut response {
             Response::Rejected(409, _) => call.requires_version(),
             Response::Rejected(422, message) if self.writer.is_outdated(call).await => {
@@ -278,16 +295,31 @@ impl<'a> Session<'a> {
         response
     }
 
+    /// Waits until the guard no longer refuses the dry run of a request, and returns whether it came to that.
+    async fn guard_yields(&self, call: &KubeCall) -> bool {
+        let read = || async {
+            match awaits_keeping(&self.writer.send(call, true).await) {
+                true => Progress::Running("waits for the guard".into()),
+                false => Progress::Done(String::new()),
+            }
+        };
+        self.writer.wait(GUARD_TIMEOUT).until(read).await.is_ok()
+    }
+
     async fn send(&self, call: KubeCall) -> Result<Value, RequestError> {
         let writes = call.method != "GET";
         if writes && self.is_stopped() {
             return Err(RequestError::Stopped);
         }
-        match self.exchange(&call).await {
-            Response::Ok(body) => Ok(body),
-            Response::Rejected(code, message) => Err(RequestError::Rejected { code, message }),
-            Response::Unknown(err) => Err(RequestError::Lost(err)),
-        }
+        body_of(self.exchange(&call).await)
+    }
+
+    /// Sends a write as a dry run, also after the confirmation.
+    pub(in crate::redbutton) async fn try_out(
+        &self,
+        call: &KubeCall,
+    ) -> Result<Value, RequestError> {
+        body_of(self.writer.send(call, true).await)
     }
 
     /// The journal and the context of the confirmed change. A dry run has none.
@@ -355,4 +387,17 @@ impl<'a> Session<'a> {
             _ => WaitResult::Unknown(state),
         })
     }
+}
+
+fn body_of(response: Response) -> Result<Value, RequestError> {
+    match response {
+        Response::Ok(body) => Ok(body),
+        Response::Rejected(code, message) => Err(RequestError::Rejected { code, message }),
+        Response::Unknown(err) => Err(RequestError::Lost(err)),
+    }
+}
+
+fn awaits_keeping(response: &Response) -> bool {
+    matches!(response, Response::Rejected(_, message)
+        if Refusal::find(message).is_some_and(|refusal| refusal.ends_with_keeping()))
 }

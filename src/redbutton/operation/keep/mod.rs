@@ -1,6 +1,7 @@
-//! Keeps the volumes of a cluster, stops keeping them, and frees one that was kept.
+//! Keeps and guards the volumes of a cluster, stops doing so, and frees one that was kept.
 
 pub(super) mod free;
+pub(super) mod guard;
 pub(super) mod one;
 pub(super) mod start;
 pub(super) mod stop;

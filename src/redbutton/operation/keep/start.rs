@@ -7,15 +7,18 @@ use futures::future::BoxFuture;
 use super::{MAX_NAMES, choice_file, cluster_target};
 use crate::{
     domain::{Claim, Kind, ObjectRef, Quantity, Volume, counted, join_truncated},
-    insight::volumes::keeping::{
-        BoundVolumes, LeftAlone,
-        class::{deleting_classes, describe_classes},
+    insight::volumes::{
+        guard::Guard,
+        keeping::{
+            BoundVolumes, LeftAlone,
+            class::{deleting_classes, describe_classes},
+        },
     },
-    inventory::{Exclusions, Inventory, KeepChoice},
+    inventory::{Inventory, KeepChoice},
     redbutton::{
         DataAtRisk, DryRun, ImpactLevel, ImpactLine, Tier, describe_sources,
         exec::kube::session::Session,
-        keep::{Backlog, KeepError, after_failed_patch, choice},
+        keep::{Backlog, KeepError, KeepRules, after_failed_patch, choice},
         model::{outcome::WaitResult, stakes::Stakes},
         operation::{
             guided::Guided,
@@ -49,15 +52,34 @@ fn ways(inputs: &Inputs<'_>, _: &ObjectRef) -> Ways {
         command: "redbutton volumes keep".into(),
         impact: impact(inventory),
         at_risk: DataAtRisk::Nothing,
-        call: Call::Kubernetes(Arc::new(Keep {
-            file,
-            exclusions: inventory.keeping().exclusions.clone(),
-        })),
+        call: Call::Kubernetes(Arc::new(Keep::of(inventory, file))),
     };
     vec![choice_file(inventory).map(step)]
 }
 
 fn impact(inventory: &Inventory) -> Vec<ImpactLine> {
+    let mut lines = impact_on_present(inventory);
+    match Guard::of(inventory) {
+        Guard::Holds => {}
+        Guard::Missing | Guard::Outdated => {
+            let text = "a new volume is kept once redbutton sees it. Until then, only `redbutton volumes guard` protects it";
+            lines.push(ImpactLine::new(ImpactLevel::Caution, text));
+        }
+        Guard::Unsupported | Guard::Unknown(_) => {
+            let text = "a new volume is kept once redbutton sees it";
+            lines.push(ImpactLine::new(ImpactLevel::Plain, text));
+            for (class, text) in deleting_classes(inventory).zip(describe_classes(inventory)) {
+                let introduction = "until you set Retain in them (see the details), these StorageClasses make volumes that are not kept";
+                let line = ImpactLine::new(ImpactLevel::Caution, text);
+                lines.push(line.listed(introduction, class.meta.name()));
+            }
+        }
+    }
+    lines
+}
+
+/// What keeping does to the volumes that exist.
+pub(super) fn impact_on_present(inventory: &Inventory) -> Vec<ImpactLine> {
     use ImpactLevel::{Caution, Git, Plain};
     let bound = BoundVolumes::of(inventory);
     let mut lines = Vec::new();
@@ -77,10 +99,6 @@ fn impact(inventory: &Inventory) -> Vec<ImpactLine> {
         );
         add(Plain, text);
     }
-
-    let text = "a new volume is kept when redbutton next makes a change. Until then, a plain git push can delete it";
-    add(Plain, text.into());
-
     let text = "a deleted PVC no longer frees its space: you free its volume yourself";
     add(Caution, text.into());
     let mut others = Vec::new();
@@ -98,10 +116,6 @@ fn impact(inventory: &Inventory) -> Vec<ImpactLine> {
                 join_truncated(&others, MAX_NAMES)
             ),
         );
-    }
-    for (class, text) in deleting_classes(inventory).zip(describe_classes(inventory)) {
-        let introduction = "until you set Retain in them (see the details), these StorageClasses make volumes that are not kept";
-        lines.push(ImpactLine::new(Caution, text).listed(introduction, class.meta.name()));
     }
     if !bound.kept.is_empty() {
         let count = counted(bound.kept.len(), "PV");
@@ -126,15 +140,22 @@ fn in_git(inventory: &Inventory, pv: &Volume, pvc: &Claim, app: &str) -> String 
 
 /// It lists the volumes again, because the choice also covers those that were bound since the dialog.
 #[derive(Debug)]
-struct Keep {
-    file: PathBuf,
-    exclusions: Exclusions,
+pub(super) struct Keep {
+    pub file: PathBuf,
+    pub rules: KeepRules,
+}
+
+impl Keep {
+    pub(super) fn of(inventory: &Inventory, file: PathBuf) -> Self {
+        let rules = KeepRules::of(inventory.keeping());
+        Self { file, rules }
+    }
 }
 
 impl Procedure for Keep {
     fn check<'a>(&'a self, session: &'a Session<'a>) -> BoxFuture<'a, Result<(), DryRun>> {
         Box::pin(async move {
-            let backlog = Backlog::read(session, &self.exclusions).await?;
+            let backlog = Backlog::read(session, &self.rules, &[]).await?;
             backlog.work_off(session).await?;
             Ok(())
         })
@@ -142,7 +163,7 @@ impl Procedure for Keep {
 
     fn run<'a>(&'a self, session: &'a Session<'a>) -> BoxFuture<'a, Result<String, WaitResult>> {
         Box::pin(async move {
-            let backlog = Backlog::read(session, &self.exclusions).await?;
+            let backlog = Backlog::read(session, &self.rules, &[]).await?;
             let done = match backlog.work_off(session).await {
                 Ok(done) => done,
                 Err(KeepError::Patch { name, source }) => {

@@ -8,15 +8,19 @@ use serde_json::json;
 use super::{MAX_NAMES, choice_file, cluster_target};
 use crate::{
     domain::{Claim, Key, ObjectRef, Text, Volume, counted, join_truncated},
-    insight::volumes::{
-        backup::{BackupStatus, Backups},
-        keeping::{KEPT_FROM, RETAIN, bound_pvc, is_kept, note::KEPT_USE},
+    insight::{
+        fix::guard::holder,
+        volumes::{
+            backup::{BackupStatus, Backups},
+            guard::Guard,
+            keeping::{KEPT_FROM, RETAIN, bound_pvc, is_kept, note::KEPT_USE},
+        },
     },
     inventory::KeepChoice,
     redbutton::{
         DataAtRisk, DryRun, ImpactLevel, ImpactLine, Target, Tier,
         exec::kube::session::{RequestError, Session},
-        keep::{KEPT_PVC, after_failed_patch, choice, forget, volume_path},
+        keep::{KEPT_PVC, after_failed_patch, choice, forget, guard, volume_path},
         model::{
             outcome::WaitResult,
             stakes::{Loss, Stakes},
@@ -57,6 +61,12 @@ fn step(inputs: &Inputs<'_>) -> Result<Step, String> {
     use ImpactLevel::{Caution, Loss, Plain};
     let inventory = inputs.inventory;
     let file = choice_file(inventory)?;
+    if let Some(app) = holder(inventory).map(|app| app.meta.name()) {
+        return Err(format!(
+            "Argo CD app {app} deploys the guard, which would refuse that: run `redbutton volumes guard --remove` first"
+        ));
+    }
+    let has_guard = Guard::of(inventory).exists();
     let (mut volumes, mut pvcs, mut staying) = (Vec::new(), Vec::new(), Vec::new());
     for pv in inventory.volumes.iter() {
         let Some(policy) = earlier_policy(pv) else {
@@ -101,6 +111,12 @@ fn step(inputs: &Inputs<'_>) -> Result<Step, String> {
         };
     }
     add(Plain, "newly bound volumes are no longer kept".into());
+    if has_guard {
+        add(
+            Caution,
+            "the guard is removed, so any client can delete a PVC with its data".into(),
+        );
+    }
     if !staying.is_empty() {
         let text = format!(
             "Retain stays on {} whose PVC is gone or going, because the data would be deleted: {}",
@@ -120,6 +136,7 @@ fn step(inputs: &Inputs<'_>) -> Result<Step, String> {
         },
         call: Call::Kubernetes(Arc::new(Unkeep {
             file,
+            has_guard,
             volumes,
             staying: staying.len(),
         })),
@@ -178,6 +195,7 @@ impl KeptVolume {
 #[derive(Debug)]
 struct Unkeep {
     file: PathBuf,
+    has_guard: bool,
     volumes: Vec<KeptVolume>,
     /// The number of kept PVs that were shown to stay as they are.
     staying: usize,
@@ -186,6 +204,10 @@ struct Unkeep {
 impl Procedure for Unkeep {
     fn check<'a>(&'a self, session: &'a Session<'a>) -> BoxFuture<'a, Result<(), DryRun>> {
         Box::pin(async move {
+            // until it is really gone, it would refuse the other dry runs
+            if self.has_guard {
+                return Ok(guard::delete(session).await?);
+            }
             for volume in &self.volumes {
                 session
                     .repeat_on_conflict(|| volume.unkeep(session))
@@ -197,7 +219,10 @@ impl Procedure for Unkeep {
 
     fn run<'a>(&'a self, session: &'a Session<'a>) -> BoxFuture<'a, Result<String, WaitResult>> {
         Box::pin(async move {
-            // first, so that no plan counts on a volume that is about to lose Retain
+            if self.has_guard {
+                guard::remove(session, &self.file).await?;
+            }
+            // before the volumes, so that no plan counts on a volume that is about to lose Retain
             choice::write(&self.file, &KeepChoice::Off).map_err(|err| {
                 WaitResult::not_sent(format!("{} cannot be removed: {err}", self.file.display()))
             })?;

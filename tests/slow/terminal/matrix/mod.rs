@@ -31,7 +31,12 @@ impl Action {
         let is_routine = self.entry.starts_with("restart")
             || matches!(
                 self.entry,
-                "sync …" | "snapshot the VM" | "take a snapshot" | "keep this volume"
+                "sync …"
+                    | "snapshot the VM"
+                    | "take a snapshot"
+                    | "keep this volume"
+                    | "keep all volumes"
+                    | "install the guard"
             );
         !is_routine && !self.is_refresh()
     }
@@ -146,5 +151,6 @@ macro_rules! matrix_of_cluster {
 matrix_of_cluster! {
     keep_volumes: BoundVolume, "keep all volumes";
     retain_volume: BoundVolume, "keep this volume";
+    guard_volumes: BoundVolume, "install the guard";
     unkeep_volumes: KeptVolume, "stop keeping volumes";
 }

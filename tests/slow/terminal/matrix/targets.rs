@@ -25,6 +25,8 @@ pub enum Subject {
     InstallPlan,
     ExternalSecret,
     Certificate,
+    /// A StorageClass with Retain that every sync would recreate.
+    ForcedClass,
     Pod,
     Claim,
     /// A ready VolumeSnapshot of a PVC that exists.
@@ -74,6 +76,11 @@ impl Subject {
             ),
             ExternalSecret => ("externalsecrets", EXTERNAL_SECRETS, TWINS),
             Certificate => ("certificates", CERTIFICATES, TWINS),
+            ForcedClass => (
+                "storageclasses",
+                "/apis/storage.k8s.io/v1/storageclasses",
+                TWINS,
+            ),
             Pod => ("pods", "/api/v1/namespaces/media/pods", TWINS),
             Claim => (
                 "pvc",
@@ -131,6 +138,14 @@ impl Subject {
             InstallPlan => return Some(install_plan(name)),
             ExternalSecret => return Some(external_secret(name)),
             Certificate => return Some(certificate(name)),
+            ForcedClass => {
+                let options = json!({"argocd.argoproj.io/sync-options": "Replace=true,Force=true"});
+                return Some(json!({
+                    "apiVersion": "storage.k8s.io/v1", "kind": "StorageClass",
+                    "metadata": {"name": name, "annotations": options},
+                    "provisioner": "csi.example", "reclaimPolicy": "Retain",
+                }));
+            }
             SpareVm | MigratingVm => return Some(kubevirt::vm(name, "Always")),
             VmSnapshot => return Some(kubevirt::snapshot(name, name)),
             BoundVolume | KeptVolume | OrphanedVolume => return Some(self.provisioned(name)),
