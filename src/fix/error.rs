@@ -3,7 +3,7 @@
 use crate::{
     domain::ObjectRef,
     gitops::{GitError, SourceError},
-    insight::fix::NoFix,
+    insight::fix::{NoFix, guard::Unfit},
     runtime::manifests::whole::ReadFailure,
     sources::dump::DumpError,
 };
@@ -15,6 +15,8 @@ pub(crate) enum FixError {
     NoCause,
     #[error(transparent)]
     NoFix(#[from] NoFix),
+    #[error(transparent)]
+    Unfit(#[from] Unfit),
     #[error("a Secret is never written to Git: change it in your secret store")]
     Secret,
     #[error("the manifest of {} was not found", .0.short())]
@@ -73,6 +75,11 @@ impl FixError {
             Self::Source(source) => source.missing_checkout(),
             _ => None,
         }
+    }
+
+    /// Whether the checkout has the patch already.
+    pub(super) fn is_already_fixed(&self) -> bool {
+        matches!(self, Self::Source(source) if matches!(**source, SourceError::AlreadyFixed { .. }))
     }
 
     /// Whether the user has to act first, so that no other fix may stand in.

@@ -3,10 +3,12 @@
 mod application;
 mod checkout;
 mod checks;
+mod class;
 mod commits;
 mod declared;
 mod error;
 mod files;
+mod guard;
 mod guests;
 mod manifests;
 mod offer;

@@ -222,6 +222,21 @@ impl Source for Manifests {
         new_file::add(draft, &objects[index], manifest)
     }
 
+    fn add_file(
+        &self,
+        draft: &mut Draft,
+        name: &str,
+        contents: String,
+    ) -> Result<Option<Place>, SourceError> {
+        let (dir, kustomization) = match self {
+            Self::File(_) => return Ok(None),
+            Self::Directory { dir, .. } => (dir, None),
+            Self::Kustomization { dir, .. } => (dir, kustomize::file_in(draft, dir)),
+        };
+        let list = kustomization.map(|file| Place::document(&file, 0).key("resources"));
+        new_file::create(draft, (dir, name), list.as_ref(), contents).map(Some)
+    }
+
     fn notes(&self, draft: &Draft) -> Result<Vec<String>, SourceError> {
         match self {
             Self::Kustomization { dir, overrides } => {

@@ -1,4 +1,4 @@
-//! Adds a manifest as a new file beside that of an object.
+//! Adds a file of manifests to a source: beside that of an object, or in the source's own directory.
 
 use serde_json::Value;
 
@@ -34,32 +34,37 @@ pub(super) fn add(
     let stem = format!("{}-{}", kind(&manifest), name(&manifest)).to_lowercase();
     let stem = stem.replace(|c: char| !c.is_ascii_alphanumeric() && c != '.', "-");
     let file_name = format!("{stem}.{extension}");
+    let contents = yaml::to_string(&manifest).map_err(|err| SourceError::Invalid {
+        file: file_name.clone(),
+        problem: err.to_string(),
+    })?;
+    let contents = contents.replace('\n', line_end(&draft.read(sibling)?));
     // The entry of a kustomization can be a link to a file elsewhere.
-    let entry = beside
-        .listed
-        .as_ref()
-        .map(|(list, entry)| (list, child(parent(entry), &file_name)));
-    let file = match &entry {
+    match &beside.listed {
         Some((list, entry)) => {
-            draft.resolve(parent(list.file.as_deref().unwrap_or_default()), entry)?
+            let dir = parent(list.file.as_deref().unwrap_or_default());
+            let entry = child(parent(entry), &file_name);
+            create(draft, (dir, &entry), Some(list), contents)
         }
-        None => draft.resolve(parent(sibling), &file_name)?,
-    };
-    let invalid = |problem: String| SourceError::Invalid {
-        file: file.clone(),
-        problem,
-    };
-    if draft.has("", &file) {
-        return Err(invalid(format!(
-            "the new {} would go here, but the file exists",
-            kind(&manifest)
-        )));
+        None => create(draft, (parent(sibling), &file_name), None, contents),
     }
-    let contents = yaml::to_string(&manifest).map_err(|err| invalid(err.to_string()))?;
-    let line_end = line_end(&draft.read(sibling)?);
-    draft.store(&file, contents.replace('\n', line_end))?;
-    if let Some((list, entry)) = entry {
-        draft.write(list, EditOp::Append(entry.into()))?;
+}
+
+/// Creates a file at a path from a directory, and appends that path to the list of a kustomization.
+pub(super) fn create(
+    draft: &mut Draft,
+    (dir, path): (&str, &str),
+    list: Option<&Place>,
+    contents: String,
+) -> Result<Place, SourceError> {
+    let file = draft.resolve(dir, path)?;
+    if draft.has("", &file) {
+        let problem = "the new manifest would go here, but the file exists".into();
+        return Err(SourceError::Invalid { file, problem });
+    }
+    draft.store(&file, contents)?;
+    if let Some(list) = list {
+        draft.write(list, EditOp::Append(path.into()))?;
     }
     Ok(Place::document(&file, 0))
 }

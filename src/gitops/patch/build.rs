@@ -384,7 +384,7 @@ fn check(after: Rendering, id: &Identity, has_edits: bool, has_derived: bool) ->
 }
 
 /// Returns the patch for the changed files of a draft.
-fn of_files(origin: &Origin, first: &Place) -> Result<Patch, SourceError> {
+pub(super) fn of_files(origin: &Origin, first: &Place) -> Result<Patch, SourceError> {
     let Draft {
         checkout, changes, ..
     } = &origin.draft;

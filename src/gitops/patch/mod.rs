@@ -10,6 +10,7 @@ pub(super) mod manifest_file;
 pub(super) mod normalize;
 pub(super) mod secret_lines;
 pub(super) mod verify;
+pub(super) mod whole_file;
 
 use std::path::PathBuf;
 

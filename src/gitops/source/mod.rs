@@ -60,6 +60,12 @@ pub(super) trait Source {
     fn add(&self, draft: &mut Draft, id: &Identity, manifest: &Value)
     -> Result<Place, SourceError>;
 
+    /// Adds a file to its own directory, and not to a base that others may use. Returns `None` if its
+    /// manifests are not plain files.
+    fn add_file(&self, _: &mut Draft, _: &str, _: String) -> Result<Option<Place>, SourceError> {
+        Ok(None)
+    }
+
     /// Describes what else the draft's changes affect.
     fn notes(&self, draft: &Draft) -> Result<Vec<String>, SourceError>;
 }

@@ -9,6 +9,7 @@ mod causes;
 mod file_line;
 mod findings;
 mod given;
+pub(crate) mod guard;
 mod losses;
 mod mounts;
 mod no_fix;

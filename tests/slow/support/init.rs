@@ -19,3 +19,27 @@ pub fn answer(screen: &mut Screen, answers: &[(&str, &str)]) {
         screen.wait_until("the answer", |text| text != before);
     }
 }
+
+/// Gives these answers wherever their questions come, and skips every other one. Returns all the output.
+pub fn answer_only(screen: &mut Screen, answers: &[(&str, &str)]) -> String {
+    const END: &str = "Next: `redbutton doctor`";
+    let last_line = |text: &str| text.trim_end().lines().next_back().map(str::to_owned);
+    loop {
+        screen.wait_until("a question or the end", |text| {
+            text.contains(END) || text.trim_end().ends_with("]:")
+        });
+        let before = screen.text();
+        if before.contains(END) {
+            return screen.end().1;
+        }
+        let question = last_line(&before).unwrap();
+        let known = answers.iter().find(|(part, _)| question.contains(part));
+        screen.send(&format!(
+            "{}\r",
+            known.map_or("skip", |(_, answer)| *answer)
+        ));
+        screen.wait_until("the next line", |text| {
+            last_line(text).is_some_and(|line| !line.starts_with(&question))
+        });
+    }
+}

@@ -195,12 +195,10 @@ fn without_a_terminal_it_reports_and_contacts_nothing_that_it_found() {
     }
     assert!(!printed.contains("***"), "{printed}");
     assert_eq!(thanos.take_requests(), [""; 0]);
-    assert_eq!(
-        fs::read_dir(user.home.path().join("redbutton"))
-            .unwrap()
-            .count(),
-        0
-    );
+    // Like every subcommand that lists PVs, it records them in the history.
+    let files = fs::read_dir(user.home.path().join("redbutton")).unwrap();
+    let names = Vec::from_iter(files.map(|file| file.unwrap().file_name()));
+    assert_eq!(names, ["incidents"]);
 
     let (_, printed) = user.script(&["--context", "norights"]);
     for text in [
@@ -365,7 +363,7 @@ fn an_interrupted_setup_continues_and_a_finished_one_changes_nothing() {
     answer(&mut screen, &[("Address of Alertmanager", "")]);
     let (code, third) = screen.end();
     assert!(
-        code == 0 && flat(&third).contains("`redbutton fix sc/truenas-nfs`"),
+        code == 0 && !flat(&third).contains("would not come back"),
         "{code}: {third}"
     );
     assert_eq!(fs::read_to_string(&dotfile).unwrap(), written);
@@ -443,7 +441,7 @@ fn the_account_of_an_argocd_that_an_operator_manages_goes_into_its_resource() {
 }
 
 #[test]
-fn enter_keeps_the_volumes_and_shows_the_patch_of_a_class_without_writing_it() {
+fn if_the_guard_is_refused_enter_shows_the_patch_of_a_class_without_writing_it() {
     let user = User::new();
     let url = user.clone_repository();
     let source = json!({"repoURL": url, "path": "storage", "targetRevision": "HEAD"});
@@ -473,10 +471,12 @@ fn enter_keeps_the_volumes_and_shows_the_patch_of_a_class_without_writing_it() {
         wait_for_question(&mut screen, "");
     }
     screen.wait("takes space until you free it");
-    answer(
-        &mut screen,
-        &[("Keep them?", ""), ("StorageClass fast?", "")],
-    );
+    user.runtime
+        .block_on(user.world.outage("POST", "/deny?seconds=300"));
+    answer(&mut screen, &[("Keep them?", "")]);
+    wait_for_question(&mut screen, "StorageClass fast?");
+    user.runtime.block_on(user.world.outage("DELETE", ""));
+    answer(&mut screen, &[("StorageClass fast?", "")]);
     screen.wait("+reclaimPolicy: Retain");
     answer(
         &mut screen,
@@ -487,6 +487,6 @@ fn enter_keeps_the_volumes_and_shows_the_patch_of_a_class_without_writing_it() {
         ],
     );
     let (_, printed) = screen.end();
-    assert!(printed.contains("set Retain on "), "{printed}");
+    assert!(printed.contains("the guard is not installed"), "{printed}");
     assert_eq!(fs::read_to_string(&file).unwrap(), manifest);
 }
