@@ -105,7 +105,6 @@ impl Fixer {
         }
         // A chart may have a key for the main field, and none for the one that goes with it.
         let fallback = proposal.without_kept_request();
-        let fallback = fallback.or_else(|| proposal.without_sync_options());
         match (self.prepare_exactly(inventory, proposal).await, fallback) {
             (Err(err), Some(fallback)) if err.is_not_editable() => {
                 self.prepare_exactly(inventory, fallback).await

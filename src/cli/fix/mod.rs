@@ -2,6 +2,7 @@
 //! too, for StorageClasses.
 
 mod change;
+mod class;
 mod print;
 mod problem;
 
@@ -17,11 +18,11 @@ use crate::{
     insight::{
         diagnosis::Runbooks,
         fix::{Assignment, ValueError},
-        volumes::keeping::class::deletes_volumes,
+        volumes::keeping::class::{deletes_volumes, is_left_forced},
     },
     redbutton::{
         Outcome,
-        git::{GitChange, PreparedFix},
+        git::{GitChange, GitChangeError, PreparedFix},
     },
     runtime::{
         context::{Ctx, DEMO_CHECKOUT_ONLY},
@@ -32,6 +33,7 @@ use crate::{
     },
     sources::{config_data::SecretAccess, proxmox::HostReads},
 };
+use change::NotMade;
 use print::Report;
 use problem::ProblemError;
 
@@ -151,30 +153,64 @@ async fn fix(args: &FixArgs, ctx: &Ctx, secrets: &SecretAccess) -> Result<Exit, 
     let fixer = fixer.fetching(args.fetch);
     let object = subject::find(ctx, &mut snapshot, &typed).await?;
     let mut report = Report::new(object.clone());
-    match prepare(args, ctx, &fixer, &mut snapshot, &runbooks, &object).await {
+    let committed = match args.push && args.set.is_empty() {
+        true => Box::pin(fixer.committed_class_patch(&snapshot.inventory, &object)).await,
+        false => None,
+    };
+    let is_resumed = committed.is_some();
+    let prepared = match committed {
+        Some(fix) => Ok(fix),
+        None => prepare(args, ctx, &fixer, &mut snapshot, &runbooks, &object).await,
+    };
+    match prepared {
         Ok(fix) => report.fix = Some(fix),
         Err(err) => report.no_patch(err),
     }
     if args.output == Format::Diff {
         report.print_patch();
     }
+    let mut recreation = None;
+    if args.push
+        && report
+            .fix
+            .as_ref()
+            .is_some_and(|fix| fix.proposal.recreates_class())
+    {
+        match class::plan(ctx, &snapshot, &rules, &object).await {
+            Ok(plan) => recreation = Some(plan),
+            Err(err) => report.error = Some(format!("nothing was changed: {err}")),
+        }
+    }
     let change = [
         (args.write, GitChange::Write),
         (args.commit || args.push, GitChange::Commit),
     ];
-    let change = change.into_iter().find(|(is_asked, _)| *is_asked);
+    let change = change
+        .into_iter()
+        .find(|(is_asked, _)| *is_asked && report.error.is_none());
     if let Some((fix, (_, change))) = report.fix.as_ref().zip(change) {
-        let gate = fixer.gate(&snapshot.inventory, rules);
-        match change::make(ctx, &fixer, &gate, change, fix).await {
-            Ok(result) => report.result = Some(result),
-            Err(err) => report.error = Some(format!("nothing was changed: {err}")),
+        let gate = fixer.gate(&snapshot.inventory, rules.clone());
+        if !is_resumed {
+            match change::make(ctx, &fixer, &gate, change, fix).await {
+                Ok(result) => report.result = Some(result),
+                Err(err) => report.error = Some(format!("nothing was changed: {err}")),
+            }
         }
         let is_committed = report.result.as_ref().is_some_and(|it| it.commit.is_some());
-        if args.push && is_committed {
+        if args.push && (is_committed || is_resumed) {
             match change::make(ctx, &fixer, &gate, GitChange::Push, fix).await {
                 Ok(result) => report.push = Some(result.outcome),
+                Err(NotMade::Plan(pushed @ GitChangeError::NothingToPush(_))) if is_resumed => {
+                    report.push = Some(Outcome::Done(pushed.to_string()));
+                }
                 Err(err) => report.error = Some(format!("nothing was pushed: {err}")),
             }
+        }
+    }
+    if let (Some(plan), Some(Outcome::Done(_))) = (recreation, &report.push) {
+        match class::recreate(ctx, &snapshot, &rules, plan).await {
+            Ok(text) => report.recreated = Some(text),
+            Err(err) => report.error = Some(err.to_string()),
         }
     }
     match args.output {
@@ -201,7 +237,7 @@ async fn prepare(
         let (rule, repo) = (args.rule.as_deref(), args.repo.as_deref());
         let class = snapshot.inventory.classes.get(&object.key);
         let can_retain = object.kind == Kind::StorageClass.as_str()
-            && class.is_some_and(|class| deletes_volumes(class));
+            && class.is_some_and(|class| deletes_volumes(class) || is_left_forced(class));
         match problem::choose(ctx, fixer, snapshot, runbooks, object, rule, repo).await {
             // The policy Delete is a finding only once the user keeps volumes.
             Err(ProblemError::Nothing { .. }) if can_retain => {

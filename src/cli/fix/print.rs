@@ -27,6 +27,8 @@ pub(super) struct Report {
     pub result: Option<GitOutcome>,
     /// The result of `--push`.
     pub push: Option<Outcome>,
+    /// The result of creating a StorageClass again after the push.
+    pub recreated: Option<String>,
     /// Why there is no patch, or why it was refused.
     pub error: Option<String>,
     /// The values that `--rule` can take, each with its title.
@@ -44,6 +46,7 @@ impl Report {
             fix: None,
             result: None,
             push: None,
+            recreated: None,
             error: None,
             choices: Vec::new(),
             options: Vec::new(),
@@ -132,16 +135,22 @@ impl Report {
         if let Some(place) = &self.place {
             complain!("{:<9}{}", "File:", clean(&describe(place)));
         }
+        if let Some(push) = &self.push {
+            let committed = self.result.as_ref().map(|it| it.outcome.describe());
+            let all = [committed, Some(push.describe()), self.recreated.clone()];
+            return all.iter().flatten().for_each(|text| print_message(text));
+        }
         let Some(GitOutcome { outcome, commit }) = &self.result else {
             return;
         };
-        if let Some(push) = &self.push {
-            print_message(&outcome.describe());
-            return print_message(&push.describe());
-        }
+        let is_class = self
+            .fix
+            .as_ref()
+            .is_some_and(|it| it.proposal.recreates_class());
+        let how = if is_class { " with --push" } else { "" };
         match (outcome, commit) {
             (Outcome::Done(text), Some(_)) => {
-                print_message(&format!("{text}; push it to deploy the fix"))
+                print_message(&format!("{text}; push it{how} to deploy the fix"))
             }
             (Outcome::Done(text), None) => print_message(&format!("{text}; nothing was committed")),
             (outcome, _) => print_message(&outcome.describe()),
@@ -163,6 +172,7 @@ impl Report {
             "result": result.map(|result| result.outcome.describe()),
             "commit": result.and_then(|result| result.commit.as_ref()),
             "push": self.push.as_ref().map(Outcome::describe),
+            "recreated": self.recreated,
             "error": self.error,
             "choices": choices.collect::<Vec<_>>(),
             "options": options.collect::<Vec<_>>(),

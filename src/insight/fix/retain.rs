@@ -1,30 +1,30 @@
-//! Gives a StorageClass the reclaim policy Retain.
+//! Gives a StorageClass the reclaim policy Retain. The policy is immutable, so the gate recreates the class
+//! once. Sync options would have Argo CD do that at every sync.
 
 use serde_json::{Value, json};
 
 use super::{
     NoFix,
-    target::{Target, set},
+    target::{Target, remove, set},
 };
 use crate::{
     domain::{
-        ObjectRef,
+        Kind, ObjectRef,
         edit::{FieldPath, Proposal},
+        fate::SYNC_OPTIONS,
         json::text,
     },
     insight::volumes::keeping::{
         RETAIN,
         class::{
-            LVMS_COPY_CAVEAT, copy_name, deletes_volumes, is_of_lvms, neighbour_in_git,
-            operator_of, remedy,
+            LVMS_COPY_CAVEAT, copy_name, deletes_volumes, is_left_forced, is_of_lvms,
+            neighbour_in_git, operator_of, remedy, without_forcing,
         },
     },
     inventory::Inventory,
     text::shell_word,
 };
 
-const SYNC_OPTIONS: [&str; 3] = ["metadata", "annotations", "argocd.argoproj.io/sync-options"];
-const REPLACED: &str = "The policy is immutable, so the sync options have Argo CD delete the class and create it again. Remove them after that sync, or every later sync does the same.";
 const SCOPE: &str = "Bound volumes keep their policy: `redbutton volumes keep` changes those. The class also keeps temporary volumes, which `redbutton volumes free --temporary` frees.";
 
 pub(crate) fn for_class(
@@ -44,21 +44,40 @@ pub(crate) fn for_class(
         )));
     }
     let target = Target::read(inventory, manifest, object)?;
-    let path = FieldPath::of(&SYNC_OPTIONS);
-    let options = text(target.at(&path)).split(',').map(str::trim);
-    let options: Vec<&str> = options
-        .filter(|option| !matches!(option.split('=').next(), Some("" | "Replace" | "Force")))
-        .chain(["Replace=true", "Force=true"])
-        .collect();
-    let edits = vec![
-        set(FieldPath::of(&["reclaimPolicy"]), RETAIN),
-        set(path, options.join(",")),
-    ];
-    let summary = format!("Keep the new volumes of StorageClass {name}");
-    let reason =
-        "With the reclaim policy Delete, a push that removes or renames a PVC deletes its data.";
+    let path = FieldPath::of(&["metadata", "annotations", SYNC_OPTIONS]);
+    let mut edits = vec![set(FieldPath::of(&["reclaimPolicy"]), RETAIN)];
+    edits.extend(
+        without_forcing(text(target.at(&path))).map(|rest| match rest.is_empty() {
+            true => remove(path.clone()),
+            false => set(path.clone(), rest),
+        }),
+    );
+    let command = format!(
+        "`redbutton fix {} --push`",
+        shell_word(&format!("sc/{name}"))
+    );
+    let (summary, reason, notes) = if class.is_some_and(|class| is_left_forced(class)) {
+        (
+            format!("Stop recreating StorageClass {name} at every sync"),
+            "The class has Retain, so it no longer needs the sync options Force and Replace.",
+            vec![format!(
+                "The class in the cluster has the options too, so after its push redbutton creates it again without them. After a plain `git push`, {command} does that."
+            )],
+        )
+    } else {
+        (
+            format!("Keep the new volumes of StorageClass {name}"),
+            "With the reclaim policy Delete, a push that removes or renames a PVC deletes its data.",
+            vec![
+                format!(
+                    "The policy is immutable, so after its push redbutton creates the class again, which deletes no volume. After a plain `git push`, the sync fails until {command} has done that."
+                ),
+                SCOPE.into(),
+            ],
+        )
+    };
     let mut proposal = target.propose(summary, reason.into(), edits)?;
-    proposal.notes.extend([REPLACED, SCOPE].map(String::from));
+    proposal.notes.extend(notes);
     proposal.explains_recreation = true;
     Ok(proposal)
 }
@@ -108,15 +127,8 @@ fn copy_of(
 }
 
 impl Proposal {
-    /// Returns the fix of a class for a chart that cannot annotate it.
-    pub(crate) fn without_sync_options(&self) -> Option<Self> {
-        let at = self.notes.iter().position(|note| note == REPLACED)?;
-        let mut rest = self.clone();
-        rest.edits.truncate(1);
-        rest.notes[at] = format!(
-            "The policy is immutable, and no value was found that adds sync options to the class. After the push, run `redbutton run -- kubectl delete storageclass {}` and sync the Application. That deletes no volume.",
-            shell_word(&self.object.key.name)
-        );
-        Some(rest)
+    /// Whether it is the patch of a class that has to be created again for it.
+    pub(crate) fn recreates_class(&self) -> bool {
+        self.explains_recreation && self.object.kind == Kind::StorageClass.as_str()
     }
 }

@@ -5,7 +5,7 @@ use super::{
     state::{Fix, Rollout},
 };
 use crate::{
-    domain::short_revision,
+    domain::{edit::Proposal, short_revision},
     tui::{app::App, keymap::action::Act},
 };
 
@@ -128,6 +128,14 @@ fn problem(fix: &Fix) -> (Mark, String) {
         Problem::DeletingClass(_) if fix.is_resolved => (Mark::Done, "a class keeps new volumes"),
         Problem::Finding(_) if fix.is_resolved => {
             (Mark::Done, "the policy checks do not report it")
+        }
+        _ if fix.pushed().is_some()
+            && fix.proposal.as_ref().is_some_and(Proposal::recreates_class) =>
+        {
+            (
+                Mark::Waiting,
+                "the class has yet to be created again: its menu has that action",
+            )
         }
         _ if fix.pushed().is_some() => (Mark::Waiting, "not resolved yet; watching"),
         _ => (Mark::Later, "open"),

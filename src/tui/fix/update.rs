@@ -11,18 +11,22 @@ use crate::{
     gitops::{Location, ManifestFile},
     insight::{
         diagnosis::Conclusion, incidents::Incident, revisions::Undo,
-        volumes::keeping::class::lacks_retain,
+        volumes::keeping::class::needs_fix,
     },
     redbutton::{
         self, Authorized, Outcome,
         git::{GitChange, GitOutcome, GitPlan},
+        operation::Operation,
     },
     tui::{
         app::{App, Screen},
         channel::Job,
         incidents::tracker,
         keymap::action::Act,
-        modal::confirm::{self, Opener},
+        modal::{
+            confirm::{self, Opener},
+            operation,
+        },
         policy, requests,
         selection::current,
     },
@@ -131,14 +135,15 @@ fn selected(app: &App) -> Option<Fix> {
     of_cause(app, diagnosis, index)
 }
 
-/// Whether an object of a list is a StorageClass whose only fault is that it deletes its volumes.
+/// Whether an object of a list is a StorageClass whose only fault is that it deletes its volumes, or that
+/// every sync recreates it.
 pub(crate) fn is_deleting_class(app: &App, object: &ObjectRef) -> bool {
     let class = app.inventory.classes.get(&object.key);
     let scan = app.scans.found.as_ref();
     object.kind == Kind::StorageClass.as_str()
         && !matches!(app.stack.last(), Some(Screen::Guide(_)))
         && scan.is_none_or(|scan| !scan.diagnoses.contains_key(object))
-        && class.is_some_and(|class| lacks_retain(&app.inventory, class))
+        && class.is_some_and(|class| needs_fix(&app.inventory, class))
 }
 
 /// Returns the fix for one cause of a diagnosis.
@@ -263,7 +268,12 @@ pub(crate) fn on_reply(app: &mut App, FixReply { id, result }: FixReply) {
                 fix.push = commit;
                 app.notes
                     .begin_task(id, &prepared.proposal.summary, &fix.reason);
+                let proposal = &prepared.proposal;
+                let class = proposal.recreates_class().then(|| proposal.object.clone());
                 observe(app);
+                if let Some(class) = class.filter(|_| is_shown && app.modal.is_none()) {
+                    operation::begin(app, Operation::RECREATE_CLASS, &[class]);
+                }
             }
         }
         Ok(FixResult::Executed(Ok(other))) => fix.error = Some(other.outcome.describe()),

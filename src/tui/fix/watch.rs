@@ -7,7 +7,7 @@ use super::{
 use crate::{
     domain::{App as Application, Phase, SyncStatus, short_revision},
     insight::policy::Finding,
-    insight::volumes::keeping::class::lacks_retain,
+    insight::volumes::keeping::class::needs_fix,
     tui::{app::App, incidents::tracker},
 };
 
@@ -51,7 +51,7 @@ pub(super) fn observe(fix: &mut Fix, app: &App) {
         Problem::Finding(finding) => is_finding_gone(finding, app),
         Problem::DeletingClass(class) => {
             let class = app.inventory.classes.get(&class.key);
-            class.map(|class| !lacks_retain(&app.inventory, class))
+            class.map(|class| !needs_fix(&app.inventory, class))
         }
     };
     fix.is_resolved = is_resolved.unwrap_or(fix.is_resolved);

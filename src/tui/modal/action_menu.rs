@@ -369,7 +369,7 @@ fn start_action(app: &mut App, action: Operation, menu: Menu) {
     } = menu;
     match action {
         Operation::Guided(_) => operation::begin(app, action, &objects),
-        Operation::App(AppOperation::Sync(_)) => argocd_forms::open_sync(app, objects),
+        Operation::App(AppOperation::Sync(_)) => argocd_forms::open_sync(app, objects, false),
         Operation::App(AppOperation::Rollback(_)) if !exact => {
             if let Some(object) = objects.pop() {
                 argocd_forms::open_rollback(app, object);

@@ -13,7 +13,7 @@ use serde_json::Value;
 
 use crate::common::{pty::TIMEOUT, run::Run, skip::is_installed, system::search_path};
 
-const PROGRAM: &str = env!("CARGO_BIN_EXE_redbutton");
+pub(super) const PROGRAM: &str = env!("CARGO_BIN_EXE_redbutton");
 const WORKER: &str = "apps/nautobot/base/nautobot-worker-deployment.yaml";
 
 fn serve(dir: &Path, faults: &str) -> Command {
@@ -27,8 +27,8 @@ fn serve(dir: &Path, faults: &str) -> Command {
 }
 
 /// `lab serve --git`, for a user whose Git settings would fail every commit and divert every push.
-struct Lab {
-    home: tempfile::TempDir,
+pub struct Lab {
+    pub home: tempfile::TempDir,
     server: Child,
 }
 
@@ -40,7 +40,7 @@ impl Drop for Lab {
 }
 
 impl Lab {
-    fn start(faults: &str) -> Option<Self> {
+    pub fn start(faults: &str) -> Option<Self> {
         if !is_installed("git") {
             return None;
         }
@@ -74,26 +74,29 @@ impl Lab {
         assert!(lines.any(|line| line.unwrap().starts_with("checkout: ")));
     }
 
-    fn checkout(&self) -> PathBuf {
+    pub fn checkout(&self) -> PathBuf {
         self.home.path().join("checkout")
     }
 
-    fn run(&self, program: &str, args: &[&str]) -> Run {
-        let home = self.home.path();
-        Run::of(
-            Command::new(program)
-                .args(args)
-                .current_dir(self.checkout())
-                .env_clear()
-                .env("PATH", search_path())
-                .env("HOME", home)
-                .env("KUBECONFIG", home.join("kubeconfig"))
-                .env("REDBUTTON_CONFIG", home.join("config.toml")),
-        )
+    /// A program in the checkout, which finds the lab.
+    pub fn command(&self, program: &str) -> Command {
+        let (home, mut command) = (self.home.path(), Command::new(program));
+        command
+            .current_dir(self.checkout())
+            .env_clear()
+            .env("PATH", search_path())
+            .env("HOME", home)
+            .env("KUBECONFIG", home.join("kubeconfig"))
+            .env("REDBUTTON_CONFIG", home.join("config.toml"));
+        command
+    }
+
+    pub fn run(&self, program: &str, args: &[&str]) -> Run {
+        Run::of(self.command(program).args(args))
     }
 
     #[track_caller]
-    fn succeed(&self, program: &str, args: &[&str]) -> Run {
+    pub fn succeed(&self, program: &str, args: &[&str]) -> Run {
         let run = self.run(program, args);
         assert_eq!(run.code, 0, "{args:?}: {run:?}");
         run

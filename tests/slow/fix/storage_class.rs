@@ -17,7 +17,7 @@ provisioner: csi.example
 reclaimPolicy: {{ .reclaimPolicy | default \"Delete\" }}
 metadata:
   name: {{ .name }}
-  ANNOTATIONS
+  annotations: {{ .annotations | toJson }}
 {{- end }}
 ";
 
@@ -29,60 +29,66 @@ fn class(mut metadata: Value) -> Value {
 /// Fixes the class, and returns the first of the files as it is then.
 fn fixed(files: &[(&str, &str)], mut live: Value) -> Option<(Value, Run)> {
     let repo = Repository::with_files(files)?;
-    live["reclaimPolicy"] = "Delete".into();
+    if live["reclaimPolicy"].is_null() {
+        live["reclaimPolicy"] = "Delete".into();
+    }
     repo.dump(&[&repo.application("storage", "storage", &[&live]), &live]);
     let run = repo.fix(&["sc/fast", "--write"]);
     Some((serde_saphyr::from_str(&repo.read(files[0].0)).unwrap(), run))
 }
 
 #[test]
-fn a_manifest_gets_the_policy_and_keeps_its_other_sync_options() {
+fn a_manifest_gets_the_policy_and_no_sync_option() {
     let class = class(json!({"annotations": {OPTIONS: "Prune=false, Replace=false"}}));
     let text = serde_saphyr::to_string(&class).unwrap();
-    let Some((file, run)) = fixed(&[("storage/class.yaml", &text)], class) else {
+    let Some((file, run)) = fixed(&[("storage/class.yaml", &text)], class.clone()) else {
         return;
     };
     assert_eq!(file["reclaimPolicy"], "Retain", "{run:?}");
-    assert_eq!(
-        file["metadata"]["annotations"][OPTIONS],
-        "Prune=false,Replace=true,Force=true"
+    assert_eq!(file["metadata"], class["metadata"]);
+    assert!(
+        run.stderr.contains("redbutton fix sc/fast --push"),
+        "{run:?}"
     );
 }
 
 #[test]
-fn helm_values_get_the_policy_and_the_sync_options_if_the_chart_takes_them() {
+fn helm_values_get_the_policy() {
     if !is_installed("helm") {
         return;
     }
-    for annotations in ["annotations: {{ .annotations | toJson }}", ""] {
-        let files = [
-            (
-                "storage/values.yaml",
-                "storageClasses:\n  - name: slow\n  - name: fast\n",
-            ),
-            ("storage/Chart.yaml", METADATA),
-            (
-                "storage/templates/all.yaml",
-                &TEMPLATE.replace("ANNOTATIONS", annotations),
-            ),
-        ];
-        let Some((values, run)) = fixed(&files, class(json!({}))) else {
+    let files = [
+        (
+            "storage/values.yaml",
+            "storageClasses:\n  - name: slow\n  - name: fast\n",
+        ),
+        ("storage/Chart.yaml", METADATA),
+        ("storage/templates/all.yaml", TEMPLATE),
+    ];
+    let Some((values, run)) = fixed(&files, class(json!({}))) else {
+        return;
+    };
+    assert_eq!(
+        values["storageClasses"],
+        json!([{"name": "slow"}, {"name": "fast", "reclaimPolicy": "Retain"}]),
+        "{run:?}"
+    );
+}
+
+#[test]
+fn force_and_replace_are_taken_from_a_class_that_has_retain() {
+    for (options, rest) in [
+        ("Prune=false,Replace=true,Force=true", json!("Prune=false")),
+        ("Replace=true,Force=true", Value::Null),
+    ] {
+        let mut class = class(json!({"annotations": {OPTIONS: options}}));
+        class["reclaimPolicy"] = "Retain".into();
+        let text = serde_saphyr::to_string(&class).unwrap();
+        let Some((file, run)) = fixed(&[("storage/class.yaml", &text)], class) else {
             return;
         };
-        let mut fast = json!({"name": "fast", "reclaimPolicy": "Retain"});
-        if !annotations.is_empty() {
-            fast["annotations"] = json!({OPTIONS: "Replace=true,Force=true"});
-        }
-        assert_eq!(
-            values["storageClasses"],
-            json!([{"name": "slow"}, fast]),
-            "{run:?}"
-        );
-        assert_eq!(
-            run.stderr.contains("delete storageclass fast"),
-            annotations.is_empty(),
-            "{run:?}"
-        );
+        assert_eq!(file["metadata"]["annotations"][OPTIONS], rest, "{run:?}");
+        assert_eq!(file["reclaimPolicy"], "Retain");
     }
 }
 

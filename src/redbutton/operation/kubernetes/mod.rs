@@ -8,6 +8,7 @@ pub(super) mod node;
 pub(super) mod object;
 pub(super) mod pod;
 pub(in crate::redbutton) mod storage;
+pub(super) mod storage_class;
 mod trigger;
 pub(super) mod undo;
 pub(super) mod workload;
