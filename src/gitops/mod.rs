@@ -39,6 +39,7 @@ pub(crate) use patch::build::{deployed_manifest, locate, patch};
 pub(crate) use patch::compare::merge_key;
 pub(crate) use patch::diff::{diff_of, inspect};
 pub(crate) use patch::manifest_file::ManifestFile;
+pub(crate) use patch::whole_file::WholeFile;
 pub(crate) use patch::{FileChange, Location, Patch, PatchCheck};
 pub(crate) use repository::checkout::Checkout;
 pub(crate) use repository::checkouts::Checkouts;

@@ -31,7 +31,7 @@ const BUILT_IN_ROLES: [&str; 6] = [
     "extension-apiserver-",
 ];
 
-fn decode(manifest: &Value) -> Manifest {
+pub(super) fn decode(manifest: &Value) -> Manifest {
     ManifestReader::default()
         .read(&manifest.to_string())
         .unwrap_or_default()

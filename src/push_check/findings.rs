@@ -6,8 +6,8 @@ use futures::FutureExt;
 use serde_json::Value;
 
 use super::{
-    CheckError, Checker, account, builds, repairs::quote_as_written, report::CheckReport, seals,
-    summary,
+    CheckError, Checker, account, builds, offline, repairs::quote_as_written, report::CheckReport,
+    seals, summary,
 };
 use crate::{
     domain::{
@@ -29,10 +29,7 @@ use crate::{
             returning_pvc,
         },
     },
-    redbutton::{
-        OperationPlan,
-        git::{PushLosses, unchecked_losses},
-    },
+    redbutton::{OperationPlan, git::PushLosses},
     runtime::{manifests::judge_all, policy::judge_with},
 };
 
@@ -83,14 +80,13 @@ impl Checker {
             self.add_returning_pvcs(&diff, &syncs, &mut report);
             self.add_losses(&diff, &syncs, &mut report)
         } else {
-            let results = losses::without_cluster(&syncs);
-            add_results(&results, &diff, &mut report);
-            let lost = results
-                .iter()
-                .filter(|result| result.is_refusal() && result.severity == Severity::Critical);
-            unchecked_losses(lost.map(|result| result.object.clone()))
+            self.add_offline_losses(&diff, &syncs, &mut report)
         };
         account::close(&mut report, &diff, &syncs);
+        report.lacks_cluster = self.cluster_gap.is_some();
+        report.guard_held = self.last_guard.is_some();
+        report.could_reach_unchecked_pvcs = (report.offline || !report.not_checked.is_empty())
+            && offline::could_reach_pvcs(&diff, &syncs);
         Ok((report, plan))
     }
 
@@ -251,7 +247,7 @@ pub(super) fn locate(
         .or_else(|| diff.locate_app(app, &FieldPath::of(&["spec", "source"])))
 }
 
-fn add_results(results: &[ObjectResult], diff: &RepoDiff, report: &mut CheckReport) {
+pub(super) fn add_results(results: &[ObjectResult], diff: &RepoDiff, report: &mut CheckReport) {
     let mut gaps: BTreeMap<(&str, &str), Vec<String>> = BTreeMap::new();
     for result in results {
         report

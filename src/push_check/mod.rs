@@ -14,6 +14,7 @@ mod findings;
 mod gate;
 mod images;
 mod live;
+mod offline;
 mod pods;
 mod remaining;
 mod repairs;
@@ -36,7 +37,7 @@ use crate::{
     insight::push::{
         Changed, CheckKind, ObjectResult, Severity, Syncs, capacity, manifests, secrets,
     },
-    inventory::Inventory,
+    inventory::{Exclusions, Inventory},
     redbutton::KubeWriter,
     runtime::context::Ctx,
     sources::kube::KubeReader,
@@ -83,6 +84,8 @@ pub(crate) struct Checker {
     pub asks_registries: bool,
     /// Why the cluster was not read, unless that was asked for.
     pub cluster_gap: Option<String>,
+    /// The exclusions of the guard, if the cluster was not read, and the guard held when it last was.
+    pub last_guard: Option<Exclusions>,
     /// The client for dry runs, or why there is none.
     writer: Arc<OnceCell<Result<KubeWriter, String>>>,
     /// Why the server is no longer asked.
@@ -104,6 +107,7 @@ impl Checker {
             inventory: inventory.unwrap_or_default(),
             asks_registries: false,
             cluster_gap: None,
+            last_guard: None,
             writer: Arc::default(),
             silence: Arc::default(),
         }

@@ -77,6 +77,15 @@ pub(crate) struct CheckReport {
     /// Whether a fault of an earlier commit remains.
     #[serde(skip)]
     pub still_fails: bool,
+    /// Whether the cluster should have been read, and was not.
+    #[serde(skip)]
+    pub lacks_cluster: bool,
+    /// Whether the cluster was not read, and the guard held when it last was.
+    #[serde(skip)]
+    pub guard_held: bool,
+    /// Whether the check is incomplete, and the change could reach a PVC.
+    #[serde(skip)]
+    pub could_reach_unchecked_pvcs: bool,
     #[serde(serialize_with = "serialize_is_green")]
     pub(super) green: Option<Green>,
 }

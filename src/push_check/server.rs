@@ -14,6 +14,7 @@ use crate::{
         admission::Admission,
         diagnosis::causes,
         push::{Changed, CheckKind, ObjectResult, Repair, Syncs, defaults, manifests},
+        volumes::guard::refusal::Refusal,
     },
     redbutton::{ApplyDryRun, ApplyMethod, KubeWriter, ManifestChange},
     runtime::snapshot::kube_settings,
@@ -240,7 +241,9 @@ impl Checker {
                     after: request.before.clone(),
                     ..request.clone()
                 };
-                if !change.before.is_null()
+                if let Some(refusal) = Refusal::find(&reason) {
+                    refused_by_guard(change, &refusal)
+                } else if !change.before.is_null()
                     && !change.sync.is_live
                     && self.send(&unchanged).await == ApplyDryRun::Rejected(reason.clone())
                 {
@@ -294,6 +297,27 @@ impl Checker {
         )]
         .is_string()
             || parameters["controller.diff.server.side"] == "true"
+    }
+}
+
+/// Explains a dry run that the guard has refused. A deletion only waits, while a PV never loses Retain.
+fn refused_by_guard(change: Changed<'_>, refusal: &Refusal) -> ObjectResult {
+    let waiting = |what: String, argument: String| {
+        let reason = format!(
+            "the guard refuses to delete {what} while a PV lacks Retain, so the sync waits until you run `redbutton volumes keep{argument}`"
+        );
+        change.refused(CheckKind::DryRun, reason).warning()
+    };
+    match refusal {
+        Refusal::Pvc(pvc) => waiting(format!("PVC {pvc}"), format!(" {pvc}")),
+        Refusal::Namespace(name) => waiting(format!("namespace {name}"), String::new()),
+        Refusal::Retain { pv } => {
+            let reason = format!(
+                "the guard refuses to take Retain from it. Set Retain in its manifest. To delete its data, delete its PVC and run `redbutton volumes free {pv}`"
+            );
+            let policy = FieldPath::of(&["spec", "persistentVolumeReclaimPolicy"]);
+            change.refused(CheckKind::DryRun, reason).at(policy)
+        }
     }
 }
 

@@ -49,12 +49,12 @@ pub(crate) enum Presence {
     Directory,
 }
 
-/// A PVC as it is written in a file, perhaps with a template for its name.
+/// A PVC, or an object with PVCs, as it is written in a file, perhaps with a template for its name.
 #[derive(Clone, Debug)]
 pub(crate) struct DroppedPvc {
     pub manifest: Value,
-    pub(super) file: String,
-    pub(super) line: usize,
+    pub file: String,
+    pub line: usize,
 }
 
 #[derive(Clone, Debug, Default)]

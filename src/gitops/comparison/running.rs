@@ -282,7 +282,7 @@ fn local_failure_as_unknown(app: &AppDiff, built: Built) -> Built {
 }
 
 /// Finds the PVCs in a file by their lines, because a template is no YAML.
-fn written_pvcs(file: &str, text: &str, namespace: &str) -> Vec<DroppedPvc> {
+pub(super) fn written_pvcs(file: &str, text: &str, namespace: &str) -> Vec<DroppedPvc> {
     let lines: Vec<(usize, &str)> = text.lines().enumerate().collect();
     let documents = lines.split(|(_, line)| line.starts_with("---"));
     let pvcs = documents.filter_map(|lines| {

@@ -5,20 +5,25 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::Value;
 
 use super::{
-    app_diff::{AppDiff, Presence},
+    app_diff::{AppDiff, DroppedPvc, Presence},
     declared,
     render::is_among,
+    running::written_pvcs,
     sets,
     tree::Tree,
     walk::RepoDiff,
 };
 use crate::{
-    domain::BeforeAfter,
+    domain::{
+        BeforeAfter, ObjectRef, Side,
+        declared::manifest::{kind, object_of},
+        json::name,
+    },
     gitops::{
         kustomize::{self, Inputs},
         manifests::is_manifest_file,
         repository::draft::{child, file_name, parent},
-        source::{application::AppSource, defects::Defect},
+        source::{application::AppSource, defects::Defect, traced::read_objects},
     },
 };
 
@@ -94,7 +99,74 @@ fn is_for_manifests(tree: &Tree, file: &str) -> bool {
             || is_manifest_file(file) && (name.contains("values") || in_chart() || has_object()))
 }
 
+/// Returns the objects with data in a file. In a template, only its PVCs are found.
+fn volumes_in(tree: &Tree, file: &str, has_data: fn(&Value) -> bool) -> Vec<DroppedPvc> {
+    let (draft, text) = (tree.draft(), tree.read(file));
+    let objects = read_objects(&draft, file).ok();
+    let Some(objects) = objects.filter(|objects| !objects.is_empty() && !text.contains("name: {{"))
+    else {
+        return written_pvcs(file, &text, "");
+    };
+    let volumes = objects.into_iter().filter(|object| has_data(&object.value));
+    let written = volumes.map(|object| DroppedPvc {
+        line: draft.line(file, &object.manifest),
+        manifest: object.value,
+        file: file.into(),
+    });
+    written.collect()
+}
+
 impl RepoDiff {
+    /// Returns the objects with data that leave their directory, in the files that no build accounts for.
+    pub(crate) fn unrendered_removals(&self, has_data: fn(&Value) -> bool) -> Vec<DroppedPvc> {
+        let is_accounted = |app: &&AppDiff| {
+            app.cannot_sync()
+                || !app.new.is_null()
+                    && app.is_fully_rendered(Side::Before)
+                    && app.is_fully_rendered(Side::After)
+        };
+        let accounted = self.apps.iter().filter(is_accounted);
+        let claimed: BTreeSet<&String> = accounted.flat_map(|app| self.claimed_by(app)).collect();
+        let volumes = |tree: &Tree| -> Vec<DroppedPvc> {
+            let files = self.changed.iter();
+            files
+                .filter(|file| !claimed.contains(file) && is_manifest_file(file) && tree.has(file))
+                .flat_map(|file| volumes_in(tree, file, has_data))
+                .collect()
+        };
+        let before = volumes(&self.trees.before);
+        if before.is_empty() {
+            return before;
+        }
+        let after = volumes(&self.trees.after);
+        let remains = |volume: &DroppedPvc| {
+            let beside = |all: &[DroppedPvc]| -> Vec<ObjectRef> {
+                let near = all
+                    .iter()
+                    .filter(|it| parent(&it.file) == parent(&volume.file));
+                near.map(|it| object_of(&it.manifest)).collect()
+            };
+            let remaining = beside(&after);
+            // A name that is a template may only have been written in another way.
+            remaining.contains(&object_of(&volume.manifest))
+                || name(&volume.manifest).contains("{{") && remaining.len() >= beside(&before).len()
+                || self.still_renders(volume)
+        };
+        before.iter().filter(|it| !remains(it)).cloned().collect()
+    }
+
+    /// Whether an Application that has read a file still has its object, as when that file was a patch.
+    fn still_renders(&self, volume: &DroppedPvc) -> bool {
+        let is_it = |object: &Value| {
+            (kind(object), name(object)) == (kind(&volume.manifest), name(&volume.manifest))
+        };
+        self.apps.iter().any(|app| {
+            app.build(Side::After)
+                .is_some_and(|after| after.objects.iter().any(is_it))
+                && self.claimed_by(app).contains(&volume.file)
+        })
+    }
+
     /// Returns the changed files that an Application's builds account for.
     pub(super) fn claimed_by(&self, app: &AppDiff) -> BTreeSet<&String> {
         let mut paths = app.declared_in.clone();

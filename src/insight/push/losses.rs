@@ -3,8 +3,8 @@
 use serde_json::Value;
 
 use super::{
-    Changed, CheckKind, ObjectResult, Severity, Syncs, label, manifests::changed_immutable,
-    references::KNOWN_KINDS,
+    AppSync, Changed, CheckKind, ObjectResult, Severity, Syncs, label,
+    manifests::changed_immutable, references::KNOWN_KINDS,
 };
 use crate::{
     domain::{
@@ -19,13 +19,14 @@ use crate::{
         json::{items, name, text},
     },
     insight::{
+        admission::template::pod_of,
         graph::secrets::{Operator, is_named_after_sealed_secrets},
         volumes::operators::{Destruction, Storage, Transition, destructions},
     },
     inventory::SEALING_KEY_LABEL,
 };
 
-const NOT_CHECKED: &str = "The volumes and their backups were not checked";
+pub(crate) const NOT_CHECKED: &str = "The volumes and their backups were not checked";
 
 fn is_volume(manifest: &Value) -> bool {
     match kind(manifest) {
@@ -45,7 +46,7 @@ fn deletes_pvcs(manifest: &Value, when: &str) -> bool {
 }
 
 /// Whether deleting an object deletes data.
-fn has_data(manifest: &Value) -> bool {
+pub(crate) fn has_data(manifest: &Value) -> bool {
     is_volume(manifest) || deletes_pvcs(manifest, "whenDeleted")
 }
 
@@ -55,6 +56,25 @@ fn may_have_data(manifest: &Value) -> bool {
         || is_custom(manifest)
             && !KNOWN_KINDS.contains(&kind(manifest))
             && !["ApplicationSet", "AppProject"].contains(&kind(manifest))
+}
+
+/// Whether an object has PVCs or mounts one, or may.
+fn uses_pvcs(manifest: &Value) -> bool {
+    is_volume(manifest)
+        || has_pvc_templates(manifest)
+        || kind(manifest) == "VirtualMachine"
+        || is_custom(manifest) && may_have_data(manifest)
+        || pod_of(manifest).is_some_and(|pod| {
+            let mut volumes = items(&pod["spec"]["volumes"]).iter();
+            volumes.any(|volume| volume["persistentVolumeClaim"].is_object())
+        })
+}
+
+/// Whether an Application has a PVC or uses one, or its sync removes an object that may contain one.
+pub(crate) fn has_pvcs(sync: &AppSync) -> bool {
+    sync.before.iter().any(|(object, manifest)| {
+        uses_pvcs(manifest) || may_have_data(manifest) && !sync.after.contains_key(object)
+    })
 }
 
 fn loss(change: Changed<'_>, severity: Severity, reason: String) -> ObjectResult {
@@ -96,7 +116,41 @@ fn deletion(change: Changed<'_>, syncs: &Syncs) -> Option<(String, bool)> {
     Some((how, change.sync.is_automatic))
 }
 
-/// Finds the data that is deleted, where no cluster tells whether it is kept or has a backup.
+/// An object whose PVCs a sync deletes.
+pub(crate) struct DeletedVolume<'a> {
+    pub manifest: &'a Value,
+    /// The change to it, or to its Namespace.
+    pub cause: Changed<'a>,
+    /// How it is deleted, as a clause.
+    pub how: String,
+    /// Whether that happens without a further step.
+    pub is_automatic: bool,
+}
+
+/// Finds the objects whose PVCs are deleted, by themselves or with their Namespace.
+pub(crate) fn deleted_volumes(syncs: &Syncs) -> Vec<DeletedVolume<'_>> {
+    let mut volumes = Vec::new();
+    for cause in syncs.objects().filter(|change| !change.before.is_null()) {
+        let Some((how, is_automatic)) = deletion(cause, syncs) else {
+            continue;
+        };
+        let contents = volumes_in(cause, syncs).into_iter().map(|manifest| {
+            let how = format!("it goes with {} ({how})", label(&cause.object()));
+            (manifest, how)
+        });
+        let own = has_data(cause.before).then(|| (cause.before, how.clone()));
+        let all = own.into_iter().chain(contents);
+        volumes.extend(all.map(|(manifest, how)| DeletedVolume {
+            manifest,
+            cause,
+            how,
+            is_automatic,
+        }));
+    }
+    volumes
+}
+
+/// Finds the data that is lost apart from [`deleted_volumes`], where no cluster tells whether it has a backup.
 pub(crate) fn without_cluster(syncs: &Syncs) -> Vec<ObjectResult> {
     let mut results = Vec::new();
     for change in syncs.objects() {
@@ -108,35 +162,15 @@ pub(crate) fn without_cluster(syncs: &Syncs) -> Vec<ObjectResult> {
         let Some((how, is_automatic)) = deletion(change, syncs) else {
             continue;
         };
-        let severity = Severity::critical_if(is_automatic);
-        let contents = volumes_in(change, syncs);
-        if has_data(change.before) {
-            results.push(loss(
-                change,
-                severity,
-                format!("{how}, and perhaps its data. {NOT_CHECKED}"),
-            ));
-        } else if let Some(effect) = lost_sealing_keys(change, syncs) {
+        if let Some(effect) = lost_sealing_keys(change, syncs) {
             let reason = format!("{how}{effect}. No backup was checked");
-            results.push(loss(change, severity, reason));
-        } else if is_automatic && contents.is_empty() && may_have_data(change.before) {
+            results.push(loss(change, Severity::critical_if(is_automatic), reason));
+        } else if is_automatic
+            && !has_data(change.before)
+            && may_have_data(change.before)
+            && volumes_in(change, syncs).is_empty()
+        {
             results.push(change.not_checked(CheckKind::Data, "which PVCs are deleted with it"));
-        }
-        for volume in contents {
-            let object = object_of(volume);
-            if results
-                .iter()
-                .all(|result| result.object != object || result.severity < severity)
-            {
-                let reason = format!(
-                    "it goes with {}, and perhaps its data too: {how}. {NOT_CHECKED}",
-                    label(&change.object())
-                );
-                results.push(ObjectResult {
-                    object,
-                    ..loss(change, severity, reason)
-                });
-            }
         }
     }
     results

@@ -14,8 +14,10 @@ use crate::{
     insight::{
         admission::{template::pod_of, validation::new_violation},
         diagnosis::causes,
+        volumes::keeping::RETAIN,
     },
     inventory::Inventory,
+    text::shell_word,
 };
 
 /// The limit for all annotations of an object, one of which holds the manifest of a client-side apply.
@@ -235,8 +237,17 @@ pub(crate) fn changed_immutable(change: Changed<'_>) -> Option<FieldPath> {
         .map(|(path, _)| path)
 }
 
+fn gains_retain(change: Changed<'_>) -> bool {
+    change.after["reclaimPolicy"] == RETAIN && change.before["reclaimPolicy"] != RETAIN
+}
+
 pub(crate) fn immutable(change: Changed<'_>, field: Option<FieldPath>) -> ObjectResult {
+    let recreate = format!(
+        "Push it with `redbutton fix {} --push`, which creates the class again",
+        shell_word(&format!("sc/{}", name(change.after)))
+    );
     let advice = match kind(change.after) {
+        "StorageClass" if gains_retain(change) => &recreate,
         "Job" => "Make the Job a hook, or give it the sync options Force=true,Replace=true",
         "PersistentVolumeClaim" | "PersistentVolume" => {
             "Keep the old value, or copy the data to a new volume"

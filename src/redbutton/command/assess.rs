@@ -17,14 +17,15 @@ use crate::{
     redbutton::{
         DataAtRisk, DryRun, ImpactLevel, ImpactLine, OperationPlan, Refusal, Rules, Tier,
         git::{ClusterState, TypedPush},
-        model::data_effect::DataEffect,
+        model::data_effect::{DataEffect, Exposure},
         operation::Operation,
-        planner::impact::reach::{Exposure, plan_reach, worst_exposure},
+        planner::impact::{
+            kept,
+            reach::{plan_reach, worst_exposure},
+            write_scope::UNREAD_PVCS,
+        },
     },
 };
-
-const UNREAD_PVCS: &str =
-    "whether it stops the last pod of a PVC that is being deleted: not all PVCs were read";
 
 /// What is known about the effect of a command.
 #[derive(Clone, Debug)]
@@ -188,7 +189,7 @@ impl Assessment {
     /// Whether its effect is so uncertain that no approval covers it, or that none is offered for it.
     pub(super) fn is_uncertain(&self, is_asked: bool) -> bool {
         let Self::Unplanned(reach) = self else {
-            return false;
+            return self.unread_pvcs().is_some();
         };
         reach.approval == Approval::Ignored || (is_asked && reach.approval == Approval::NotOffered)
     }
@@ -255,6 +256,9 @@ impl Reach {
         }
         // as an action, that is never made without a confirmation
         let removes_finalizers = plans.iter().any(|plan| plan.operation.removes_finalizers());
+        if judgement.tier > Tier::Nudge && reached.unknown.iter().any(|it| it.is_here) {
+            kept::of_unknown_effect(&mut effect, inventory);
+        }
         let approvals = [
             add_unknown(&mut effect, &reached, inventory),
             add_unread_pvcs(&mut effect, &scopes, inventory),
@@ -279,12 +283,8 @@ fn add_unknown(effect: &mut OperationPlan, reached: &Reached, inventory: &Invent
     let exposure = worst_exposure(inventory);
     let is_exposed = exposure == Exposure::Exposed;
     let is_safe = !is_exposed && inventory.is_listed(Kind::Claim.as_str());
-    // If nothing suggests a deletion, a failure to keep volumes does not stop it: it may be the repair.
-    effect.keeping.is_relied_on |= exposure == Exposure::KeptFirst && reached.depends_on_cluster();
     let shown = if !is_safe || inventory.claims.is_empty() {
         Exposure::Exposed
-    } else if effect.keeping.is_relied_on {
-        Exposure::Kept
     } else {
         exposure
     };
@@ -316,9 +316,13 @@ fn add_unread_pvcs(
     if scopes.all.is_empty() || freshness.is_complete() || !inventory.has_cluster() {
         return Approval::Possible;
     }
-    effect.add_impact(ImpactLevel::Unknown, UNREAD_PVCS);
     let is_denied = matches!(freshness, Freshness::Forbidden(_) | Freshness::Partial(..));
-    if scopes.has_client && !is_denied && !inventory.is_dump() {
+    // the plan has said which scopes a missing permission concerns
+    if !is_denied || inventory.is_dump() {
+        effect.add_impact(ImpactLevel::Unknown, UNREAD_PVCS);
+    }
+    let is_unread = effect.impact.iter().any(|line| line.text == UNREAD_PVCS);
+    if is_unread && scopes.has_client && !inventory.is_dump() {
         Approval::Ignored
     } else {
         Approval::Possible

@@ -142,6 +142,7 @@ impl TypedCommand {
             commands: vec![judgement.line.clone()],
             targets: effect.targets.clone(),
             undo: assessment.push().and_then(OperationPlan::undo),
+            takes_yes: is_mild && assessment.push().is_some_and(OperationPlan::takes_yes),
             differences: effect.differences.clone(),
             impact,
             volumes,

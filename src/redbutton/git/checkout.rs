@@ -79,6 +79,24 @@ pub(super) fn commit_written(patch: &Patch, message: &str) -> Result<Commit, Git
     last_commit(&checkout, patch, branch)
 }
 
+/// Takes back the commit of a patch, if it is still the last. Unlike `git reset --keep`, it leaves other
+/// staged changes staged.
+pub(super) fn take_back(patch: &Patch, id: &str) -> Result<(), GitChangeError> {
+    let checkout = Checkout::open(&patch.location.checkout)?;
+    let (root, files) = (checkout.root(), names(patch));
+    let dirty = checkout.dirty(&files)?;
+    if !dirty.is_empty() {
+        return Err(GitChangeError::Dirty(dirty));
+    }
+    git::run(root, &["update-ref", "HEAD", &format!("{id}~"), id])?;
+    for change in &patch.files {
+        replace(root, &change.file, change.before.as_deref())?;
+    }
+    let unstage = ["--literal-pathspecs", "reset", "--quiet", "--"];
+    git::run(root, &[&unstage[..], &files[..]].concat())?;
+    Ok(())
+}
+
 pub(super) fn names(patch: &Patch) -> Vec<&str> {
     patch.files.iter().map(|change| &*change.file).collect()
 }

@@ -45,6 +45,7 @@ async fn run(step: GitStep, fix: PreparedFix) -> Result<GitOutcome, GitChangeErr
     let commit = match step {
         GitStep::Push(push, _) => return send(*push).await,
         GitStep::Write => return spawn_blocking(move || write(&fix.patch)).await?,
+        GitStep::TakeBack(id) => return spawn_blocking(move || take_back(&fix.patch, &id)).await?,
         GitStep::Commit => {
             let message = fix.commit_message();
             let commit = if fix.proposal.method == PatchMethod::Written {
@@ -74,6 +75,14 @@ fn write(patch: &Patch) -> Result<GitOutcome, GitChangeError> {
     checkout::write(patch)?;
     Ok(GitOutcome {
         outcome: Outcome::Done(format!("wrote {}", checkout::names(patch).join(", "))),
+        commit: None,
+    })
+}
+
+fn take_back(patch: &Patch, id: &str) -> Result<GitOutcome, GitChangeError> {
+    checkout::take_back(patch, id)?;
+    Ok(GitOutcome {
+        outcome: Outcome::Done(format!("took back {}", short_revision(id))),
         commit: None,
     })
 }

@@ -1,7 +1,8 @@
 //! Plans a change to a checkout or its remote, as a change for the gate.
 
 use super::{
-    ClusterState, GitChange, GitChangeError, PreparedFix, plan::GitStep, push::Push, syncs,
+    ClusterState, GitChange, GitChangeError, PreparedFix, checkout, plan::GitStep, push::Push,
+    syncs,
 };
 use crate::{
     domain::redacted,
@@ -40,13 +41,24 @@ impl GitPlan {
     pub(in crate::redbutton) fn syncs_mut(&mut self) -> Option<&mut OperationPlan> {
         match &mut self.step {
             GitStep::Push(_, syncs) => Some(syncs),
-            GitStep::Write | GitStep::Commit => None,
+            GitStep::Write | GitStep::Commit | GitStep::TakeBack(_) => None,
         }
     }
 
     /// Whether it is a push that has failed its check.
     pub(crate) fn is_certain_to_fail(&self) -> bool {
         self.syncs().is_some_and(OperationPlan::fails_check)
+    }
+
+    /// Whether it is a push of this commit alone, and that has no other files than the patch.
+    pub(crate) fn pushes_only(&self, id: &str) -> bool {
+        let GitStep::Push(push, _) = &self.step else {
+            return false;
+        };
+        let patched = checkout::names(&self.fix.patch);
+        let is_patched = |file: &String| patched.contains(&file.as_str());
+        push.head == id
+            && matches!(&push.commits[..], [commit] if commit.changed.iter().chain(&commit.deleted).all(is_patched))
     }
 
     /// Plans the syncs of the same commits for another state of the cluster.
@@ -94,12 +106,23 @@ impl GitGate {
         .into_change())
     }
 
+    /// Plans to take back a commit that was made from a fix, and could not be pushed.
+    pub(crate) fn plan_take_back(&self, fix: &PreparedFix, commit: &str) -> Change<GitPlan> {
+        GitPlan {
+            step: GitStep::TakeBack(commit.into()),
+            fix: fix.clone(),
+            gate: self.clone(),
+        }
+        .into_change()
+    }
+
     /// It records no objects, because none of the cluster is changed, and so none can tell the outcome
     /// of an interrupted change.
     fn describe(&self, step: &GitStep, fix: &PreparedFix) -> Summary {
         let (change, syncs) = (step.change(), step.syncs());
         let caused = syncs.map_or(Tier::Observe, |syncs| syncs.tier);
-        let tier = self.rules.tier_of(change.name(), change.tier()).max(caused);
+        let own = self.rules.tier_of(change.name(), change.tier());
+        let tier = own.max(caused);
         let route = match syncs {
             None => Route::Checkout,
             Some(syncs) if syncs.deletes_nothing() => Route::Push,
@@ -129,6 +152,7 @@ impl GitGate {
             undo: syncs.and_then(OperationPlan::undo),
             checks: passed.join("; "),
             purpose: redacted(&fix.proposal.summary),
+            takes_yes: own < Tier::Destroy && syncs.is_some_and(OperationPlan::takes_yes),
             word: word.unwrap_or_default(),
             cool_down_seconds: self.rules.cool_down(),
             ..Summary::new(change.name(), route, tier, &self.context)

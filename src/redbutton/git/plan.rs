@@ -50,6 +50,8 @@ impl GitChange {
 pub(super) enum GitStep {
     Write,
     Commit,
+    /// Takes back the commit with this ID, which was made from the patch and not pushed.
+    TakeBack(String),
     /// A push, and the automatic syncs that it causes.
     Push(Box<Push>, Box<OperationPlan>),
 }
@@ -58,7 +60,7 @@ impl GitStep {
     pub(super) const fn change(&self) -> GitChange {
         match self {
             Self::Write => GitChange::Write,
-            Self::Commit => GitChange::Commit,
+            Self::Commit | Self::TakeBack(_) => GitChange::Commit,
             Self::Push(..) => GitChange::Push,
         }
     }
@@ -66,7 +68,7 @@ impl GitStep {
     /// The automatic syncs that the change causes.
     pub(super) fn syncs(&self) -> Option<&OperationPlan> {
         match self {
-            Self::Write | Self::Commit => None,
+            Self::Write | Self::Commit | Self::TakeBack(_) => None,
             Self::Push(_, syncs) => Some(syncs),
         }
     }
@@ -77,6 +79,7 @@ impl GitStep {
         match self {
             Self::Write => format!("Write the fix for {object}"),
             Self::Commit => format!("Commit the fix for {object}"),
+            Self::TakeBack(_) => format!("Take back the commit for {object}"),
             Self::Push(push, _) => format!("Push to {}", push.destination()),
         }
     }
@@ -95,6 +98,7 @@ impl GitStep {
                     .chain(files)
                     .collect()
             }
+            Self::TakeBack(id) => vec!["reset".into(), "--keep".into(), format!("{id}~")],
             Self::Push(push, _) => push.arguments().into(),
         };
         let apply = matches!(self, Self::Write).then_some("apply");
@@ -106,6 +110,7 @@ impl GitStep {
     pub(super) fn impact(&self, fix: &PreparedFix) -> Vec<ImpactLine> {
         let mut lines = match self {
             Self::Push(push, syncs) => push_impact(std::slice::from_ref(&**push), syncs),
+            Self::TakeBack(_) => local_impact(fix, "restores", "the commit was not pushed"),
             Self::Write => local_impact(fix, "writes", "nothing is committed or pushed"),
             Self::Commit => local_impact(
                 fix,

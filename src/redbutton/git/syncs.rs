@@ -13,7 +13,10 @@ use crate::{
     redbutton::{
         ImpactLevel, ImpactLine, OperationPlan,
         model::plan::PushFacts,
-        planner::push::{PushPlanner, Unknowns},
+        planner::{
+            impact::kept::outside_the_gate,
+            push::{PushPlanner, Unknowns},
+        },
     },
 };
 
@@ -165,6 +168,7 @@ impl PushLosses {
         profile: &Profile,
         now: Time,
     ) -> Self {
+        let inventory = &outside_the_gate(inventory);
         let planner = || PushPlanner::new(inventory, profile, now, Unknowns::AreLeftOut);
         let with_known = || {
             let mut planner = planner();
@@ -194,8 +198,9 @@ impl PushLosses {
     }
 }
 
-/// Plans the deletion of objects with data, in a cluster that was not read.
-pub(crate) fn unchecked_losses(objects: impl Iterator<Item = ObjectRef>) -> OperationPlan {
+/// Plans the deletion of objects with data, in a cluster that was not read. The guard has been
+/// protecting the data of those that are `guarded`.
+pub(crate) fn unchecked_losses(lost: Vec<ObjectRef>, guarded: Vec<ObjectRef>) -> OperationPlan {
     let ClusterState {
         inventory,
         profile,
@@ -203,7 +208,10 @@ pub(crate) fn unchecked_losses(objects: impl Iterator<Item = ObjectRef>) -> Oper
         ..
     } = ClusterState::unread();
     let mut planner = PushPlanner::new(&inventory, &profile, now, Unknowns::AreLeftOut);
-    for object in objects {
+    for object in guarded {
+        planner.add_guarded(object);
+    }
+    for object in lost {
         let reason = format!("Argo CD prunes or changes {object}, and the cluster was not read");
         planner.add_unchecked(object, &reason);
     }

@@ -25,6 +25,7 @@ use crate::{
     insight::{
         push::{AppSync, label},
         volumes::{
+            backup::{BackupStatus, Coverage},
             keeping::RETAIN,
             operators::{Transition, destructions, has_destructive_spec, live_fields},
         },
@@ -35,7 +36,8 @@ use crate::{
         exec::argocd::manifests::Rendered,
         model::{
             app_preview::{Preview, PushedChange},
-            data_effect::{DataEffect, DeletedBy, DeletedPvc},
+            data_effect::{DataEffect, DeletedBy, DeletedPvc, Exposure},
+            plan::Typing,
         },
         operation::{AppOperation, Operation},
     },
@@ -306,7 +308,7 @@ impl<'a> PushPlanner<'a> {
         self.plan.add_impact(ImpactLevel::Unknown, text);
         if app.resources.is_empty() && !app.history.is_empty() && app.sync == SyncStatus::Unknown {
             let reason = "Argo CD lists none of its resources";
-            if app.deploys_beside_itself() && self.inventory.keeps_volumes() {
+            if app.deploys_beside_itself() && kept::protects_unlisted(self.inventory) {
                 kept::of_unlisted(&mut self.plan, self.inventory, reason);
                 self.plan.raise_tier(Tier::Destroy);
                 self.add_target(app.reference(), DataAtRisk::Nothing);
@@ -386,6 +388,7 @@ impl<'a> PushPlanner<'a> {
         for line in &mut sync.impact {
             line.prepend(&format!("{name}: "));
         }
+        self.plan.may_recreate |= sync.may_recreate;
         self.plan.joint_undo = sync.joint_undo.or(self.plan.joint_undo);
         self.plan.include(sync);
         // the pods that hold one PVC may belong to several Applications
@@ -403,6 +406,25 @@ impl<'a> PushPlanner<'a> {
         self.plan.add_impact(ImpactLevel::Loss, text);
         self.plan.raise_tier(Tier::Catastrophe);
         self.add_target(object, DataAtRisk::Lost);
+    }
+
+    /// Adds an object with PVCs that were not read, and that the guard has been protecting.
+    pub(in crate::redbutton) fn add_guarded(&mut self, object: ObjectRef) {
+        let text = format!(
+            "Argo CD deletes {object}, and the cluster was not read. If the guard still holds, it refuses that while the PV lacks Retain, so the data stays"
+        );
+        self.plan.add_impact(ImpactLevel::Caution, text);
+        self.plan.raise_tier(Tier::Destroy);
+        self.plan.add_volume(DeletedPvc {
+            pvc: object.key.clone(),
+            uid: Text::default(),
+            data: DataAtRisk::Stays,
+            exposure: Exposure::Guarded,
+            backup: Coverage::new(BackupStatus::Unknown, "the cluster was not read"),
+            with_namespace: false,
+            by: DeletedBy::Change,
+        });
+        self.add_target(object, DataAtRisk::Nothing);
     }
 
     fn add_target(&mut self, object: ObjectRef, unsaved: DataAtRisk) {
@@ -434,6 +456,9 @@ impl<'a> PushPlanner<'a> {
     }
 
     pub(in crate::redbutton) fn into_plan(mut self) -> OperationPlan {
+        if self.unknowns == Unknowns::AreLeftOut {
+            self.plan.typing = Typing::Data;
+        }
         self.plan.sort();
         self.plan
     }
@@ -475,7 +500,16 @@ impl OperationPlan {
             let pvc = format!("PVC {}{size}", deleted.pvc);
             let backup = &deleted.backup.reason;
             let text = match deleted.by {
-                _ if deleted.is_kept() => format!("Argo CD would delete {pvc}. Its volume is kept"),
+                _ if deleted.exposure == Exposure::Kept => {
+                    format!("Argo CD would delete {pvc}. Its volume is kept")
+                }
+                _ if deleted.exposure == Exposure::Guarded => format!(
+                    "Argo CD would delete {pvc}. Its PV lacks Retain, so the guard refuses that, and the sync waits until you run `redbutton volumes keep {}`",
+                    deleted.pvc
+                ),
+                DeletedBy::Change if deleted.data == DataAtRisk::Nothing => {
+                    format!("Argo CD would delete {pvc}: {backup}")
+                }
                 DeletedBy::Change => {
                     format!("Argo CD would delete {pvc} with its data. Backup: {backup}")
                 }

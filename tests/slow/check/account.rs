@@ -81,7 +81,7 @@ fn a_mistyped_application_or_kind_is_named() {
         repository.write("shop/more.yaml", "");
         assert_says(
             &repository,
-            3,
+            2,
             &["? No Application could be read from apps/shop.yaml:"],
         );
     }

@@ -118,7 +118,9 @@ fn a_loss_of_data_needs_the_override_at_a_terminal() {
     repository.commit_all("Drop the PVC");
     let refused = push(&repository, &[]);
     assert!(
-        refused.code != 0 && refused.stderr.contains("there is no terminal"),
+        refused.code != 0
+            && refused.stderr.contains("there is no terminal")
+            && !refused.stderr.contains("--no-verify"),
         "{refused:?}"
     );
     for (answer, code) in [("yes", 1), ("lose the data of data", 0)] {

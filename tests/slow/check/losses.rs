@@ -186,3 +186,58 @@ fn pruning_the_namespace_of_the_sealing_keys_is_stopped() {
         }
     }
 }
+
+#[test]
+fn a_removed_manifest_is_a_deletion_whatever_its_application_says() {
+    let Some(repository) = shop(PVC) else { return };
+    let automatic = "{automated: {prune: true}}";
+    for policy in [
+        "{}",
+        "{automated: {}}",
+        "{automated: {prune: true}, syncOptions: [Prune=false]}",
+    ] {
+        repository.write(APP, &application("shop", "shop").replace(automatic, policy));
+        publish(&repository);
+        repository.write(MORE, "");
+        assert_says(&repository, 2, &["PVC data: its manifest is removed"]);
+    }
+}
+
+#[test]
+fn a_removed_manifest_is_a_deletion_although_no_application_is_known() {
+    let Some(repository) = shop("") else { return };
+    let template =
+        "apiVersion: v1\nkind: PersistentVolumeClaim\nmetadata:\n  name: {{ .Release.Name }}\n";
+    let json =
+        r#"{"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "data"}}"#;
+    let disk = "{apiVersion: cdi.kubevirt.io/v1beta1, kind: DataVolume, metadata: {name: root}}";
+    let files = [
+        ("plain/pvc.yaml", PVC),
+        ("json/pvc.json", json),
+        ("vm/disk.yaml", disk),
+        ("chart/templates/pvc.yaml", template),
+        ("listed/pvc.yaml", PVC),
+    ];
+    for (file, text) in files {
+        repository.write(file, text);
+    }
+    repository.write("listed/kustomization.yaml", "resources: [pvc.yaml]");
+    repository.write("safe/pvc.yaml", &pvc_with_options("Prune=false"));
+    publish(&repository);
+    for (file, _) in files {
+        repository.git(&["rm", "-r", file.split('/').next().unwrap()]);
+        assert_says(&repository, 2, &[file, "its manifest is removed"]);
+    }
+    repository.write("listed/kustomization.yaml", "resources: []");
+    assert_says(&repository, 2, &["PVC data: its manifest is removed"]);
+    // Another directory may belong to another Application.
+    repository.git(&["mv", "plain/pvc.yaml", "vm"]);
+    assert_says(&repository, 2, &["PVC data: its manifest is removed"]);
+
+    repository.git(&["mv", "plain/pvc.yaml", "plain/data.yaml"]);
+    assert_says(&repository, 3, &["No known Application reads"]);
+    repository.write("plain/pvc.yaml", &PVC.replace("1Gi", "2Gi"));
+    assert_says(&repository, 3, &["No known Application reads"]);
+    repository.git(&["rm", "safe/pvc.yaml"]);
+    assert_says(&repository, 3, &["No known Application reads"]);
+}

@@ -9,3 +9,4 @@ mod objects;
 mod secrets;
 pub mod shop;
 mod sources;
+mod volumes;

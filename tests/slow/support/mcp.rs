@@ -45,12 +45,17 @@ impl Client {
 
     /// Starts `redbutton OPTIONS mcp` with these variables and no others.
     pub fn with_env(options: &[impl AsRef<OsStr>], env: &[(&str, &OsStr)]) -> Self {
+        Self::in_directory(options, env, Path::new("."))
+    }
+
+    /// Like [`Self::with_env`], with a working directory.
+    pub fn in_directory(options: &[impl AsRef<OsStr>], env: &[(&str, &OsStr)], dir: &Path) -> Self {
         let python = std::env::var_os("REDBUTTON_MCP_PYTHON");
         let mut command = Command::new(python.as_deref().unwrap_or(PROGRAM.as_ref()));
         if python.is_some() {
             command.args([DRIVER, PROGRAM]);
         }
-        command.args(options).arg("mcp");
+        command.args(options).arg("mcp").current_dir(dir);
         command.env_clear().envs(env.iter().copied());
         command.stdin(Stdio::piped()).stdout(Stdio::piped());
         let mut child = command.spawn().unwrap();

@@ -1,4 +1,5 @@
-//! The pre-push hook. A certain failure stops the push, and a loss of data goes through the gate.
+//! The pre-push hook. It keeps the new volumes first. A certain failure stops the push, and a deleted PVC
+//! goes through the gate.
 
 use std::{env, io};
 
@@ -33,13 +34,20 @@ use crate::{
 /// The answer that goes on without a login.
 const PUSH: &str = "push";
 
+/// The result for a push that no error and no risk to data has stopped.
+pub(super) enum Verdict {
+    Passes,
+    /// The push fails the check, and is known to delete no data if it is sent all the same.
+    FailsWithoutLoss,
+}
+
 pub(super) async fn run(
     args: &CheckArgs,
     ctx: &Ctx,
     remote: &str,
     url: &str,
     refs: &str,
-) -> Result<(), Exit> {
+) -> Result<Verdict, Exit> {
     let checked = env::var(CHECKED_VARIABLE).unwrap_or_default();
     let is_checked = |PushedRef { revisions, .. }: &PushedRef| matches!(&revisions.head, Version::Commit(head) if checked.split(' ').any(|entry| entry == checked_ref(head, &revisions.branch.name)));
     let mut pushes = Vec::new();
@@ -50,11 +58,16 @@ pub(super) async fn run(
         }
     }
     if pushes.is_empty() {
-        return Ok(());
+        // The gate has kept the volumes before a push of its own.
+        if checked.is_empty() {
+            Session::open_and_keep(args, ctx).await.ok();
+        }
+        return Ok(Verdict::Passes);
     }
     let remote = without_credentials(remote);
-    let mut session = Session::open(args, ctx).await?;
+    let mut session = Session::open_and_keep(args, ctx).await?;
     let mut deleting = Vec::new();
+    let (mut fails, mut risks_data, mut needs_cluster) = (false, false, false);
     for PushedRef {
         revisions,
         unfetched,
@@ -64,6 +77,7 @@ pub(super) async fn run(
             Ok(checked) => checked,
             Err(err) => {
                 not_checked(&err)?;
+                risks_data = true;
                 continue;
             }
         };
@@ -91,18 +105,30 @@ pub(super) async fn run(
             return Err(Exit::Critical);
         }
         complain!("{}", report.text());
-        if is_deployment && report.findings.iter().any(|finding| finding.is_failure()) {
-            return Err(Exit::Critical);
-        }
+        let is_unguarded = report.could_reach_unchecked_pvcs && !report.guard_held;
+        fails |= is_deployment && report.findings.iter().any(|finding| finding.is_failure());
+        risks_data |= losses.deletes_data() || is_unguarded;
+        needs_cluster |= is_deployment && report.lacks_cluster && is_unguarded;
         if is_deployment && losses.deletes_data() {
             deleting.push((revisions, losses));
         }
+    }
+    if needs_cluster && !at_terminal() {
+        complain!(
+            "✖ This push could reach a PVC, the cluster was not checked, and there is no terminal to ask on. Log in to the cluster and push again, or push from a terminal."
+        );
+        return Err(Exit::Critical);
+    }
+    match (fails, risks_data) {
+        (true, true) => return Err(Exit::Critical),
+        (true, false) => return Ok(Verdict::FailsWithoutLoss),
+        (false, _) => {}
     }
     for (push, losses) in deleting {
         let line = shell_words(&["git", "push", &remote, &push.branch.name]);
         confirm_loss(args, ctx, &line, &push, losses).await?;
     }
-    Ok(())
+    Ok(Verdict::Passes)
 }
 
 /// A check that cannot run stops nothing, unless the user has interrupted it.
@@ -115,6 +141,7 @@ fn not_checked(err: &CheckError) -> Result<(), Exit> {
 }
 
 /// Checks a push. If the login has expired and the push deploys something, offers to wait for a new one.
+/// That is not needed while the guard protects all that the push deletes.
 async fn check_with_login(
     args: &CheckArgs,
     ctx: &Ctx,
@@ -123,8 +150,10 @@ async fn check_with_login(
 ) -> Result<Result<(CheckReport, OperationPlan), CheckError>, Exit> {
     loop {
         let checked = session.check(push.clone()).await;
-        let deploys = checked.as_ref().is_ok_and(|(report, _)| {
-            report.destination == Destination::Followed && report.reaches_applications()
+        let deploys = checked.as_ref().is_ok_and(|(report, losses)| {
+            report.destination == Destination::Followed
+                && report.reaches_applications()
+                && (!report.guard_held || losses.deletes_unsaved_data())
         });
         if !(session.needs_login && deploys && at_terminal()) {
             return Ok(checked);
@@ -143,7 +172,7 @@ async fn check_with_login(
                 session.needs_login = false;
                 return Ok(checked);
             }
-            Ok(_) => *session = Session::open(args, ctx).await?,
+            Ok(_) => *session = Session::open_and_keep(args, ctx).await?,
         }
     }
 }
@@ -175,7 +204,7 @@ async fn confirm_loss(
     }
     if !at_terminal() {
         return Err(refuse(
-            &"a push that can delete data needs a confirmation, but there is no terminal",
+            &"a push that can delete a PVC or data needs a confirmation, but there is no terminal",
         ));
     }
     let judgement = judge_line(line, &Registry::parse("git push*"));
@@ -197,7 +226,7 @@ async fn confirm_loss(
         if reply == Reply::Keep {
             Box::pin(confirm::keep(ctx, &unsaved)).await?;
         }
-        let (_, current) = Session::open(args, ctx)
+        let (_, current) = Session::open_and_keep(args, ctx)
             .await?
             .check(push.clone())
             .await

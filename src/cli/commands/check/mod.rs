@@ -7,7 +7,7 @@ use std::{path::PathBuf, time::Duration};
 
 use clap::{Args, ValueEnum};
 
-use self::session::Session;
+use self::{hook::Verdict, session::Session};
 use crate::{
     cli::{output::diff::print_diff, push_hook::install},
     gitops::GitError,
@@ -95,10 +95,17 @@ pub(crate) async fn run(args: &CheckArgs, ctx: &Ctx) -> Result<Exit, Exit> {
         return Ok(Exit::Healthy);
     }
     if let [remote, url, refs] = &args.pre_push[..] {
-        let checked = hook::run(args, ctx, remote, url, refs).await;
-        return checked.map(|()| Exit::Healthy).inspect_err(|_| {
-            complain!("Nothing was pushed. To skip this check: git push --no-verify")
-        });
+        return match hook::run(args, ctx, remote, url, refs).await {
+            Ok(Verdict::Passes) => Ok(Exit::Healthy),
+            Ok(Verdict::FailsWithoutLoss) => {
+                complain!("Nothing was pushed. To skip this check: git push --no-verify");
+                Err(Exit::Critical)
+            }
+            Err(exit) => {
+                complain!("Nothing was pushed.");
+                Err(exit)
+            }
+        };
     }
     let revisions = revisions_of_checkout(&args.repo, args.base.as_deref(), args.uncommitted)
         .map_err(|err| failed(&err))?;

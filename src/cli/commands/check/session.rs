@@ -6,16 +6,21 @@ use tokio::signal::unix::{SignalKind, signal};
 
 use super::CheckArgs;
 use crate::{
+    domain::counted,
     gitops::{CacheMode, CheckRun, comparison::Revisions},
+    insight::volumes::keeping::BoundVolumes,
     push_check::{CheckError, CheckReport, Checker},
-    redbutton::OperationPlan,
+    redbutton::{NotKept, OperationPlan},
     runtime::{
         context::Ctx,
         exit::Exit,
+        keeping::choice_of,
         manifests::checkouts_of,
         print::complain,
         snapshot::{Snapshot, Unanswered, gather, gather_promptly},
+        writer::keep_new_volumes,
     },
+    text::clean,
 };
 
 /// The time that an interrupted check has to end its programs.
@@ -68,11 +73,41 @@ impl Session {
         );
         checker.asks_registries = args.images;
         checker.cluster_gap = cluster_gap;
+        if snapshot.is_none() {
+            let keeping = choice_of(ctx);
+            checker.last_guard = keeping.guard_held.then_some(keeping.exclusions);
+        }
         Ok(Self {
             checker,
             needs_login,
             _snapshot: snapshot,
         })
+    }
+
+    /// Like [`Self::open`], after keeping the volumes that are new. Only they cost a further request.
+    pub(super) async fn open_and_keep(args: &CheckArgs, ctx: &Ctx) -> Result<Self, Exit> {
+        let session = Self::open(args, ctx).await?;
+        let inventory = session.checker.inventory();
+        if !session.checker.has_server() || BoundVolumes::of(inventory).to_keep.is_empty() {
+            return Ok(session);
+        }
+        let limit = ctx.request_timeout();
+        let keeping = Box::pin(keep_new_volumes(ctx, &inventory.identity.context));
+        match tokio::time::timeout(limit, keeping).await {
+            Ok(Ok(count)) => {
+                if count > 0 {
+                    complain!("· Set Retain on {}.", counted(count, "new volume"));
+                }
+                return Self::open(args, ctx).await;
+            }
+            Ok(Err(NotKept::Off)) => {}
+            Ok(Err(err)) => complain!("▲ New {}.", clean(&err.to_string())),
+            Err(_) => complain!(
+                "▲ New volumes could not be kept within {} s: run `redbutton volumes keep`.",
+                limit.as_secs()
+            ),
+        }
+        Ok(session)
     }
 
     /// Checks one change. All its temporary files are in one directory, which a signal removes too.

@@ -9,6 +9,7 @@ use crate::{
     },
     runtime::{
         context::Ctx,
+        keeping::choice_of,
         print::complain,
         snapshot::{Snapshot, gather, gather_cluster},
         subprocess::resolve_context,
@@ -62,7 +63,10 @@ pub(super) async fn assess(
     if let Some(snapshot) = &mut snapshot {
         complete(ctx, snapshot, judgement).await?;
     }
-    let nothing = Inventory::new();
+    let mut nothing = Inventory::new();
+    if reads_cluster && snapshot.is_none() {
+        nothing.set_keeping(choice_of(ctx));
+    }
     let inventory = snapshot.as_ref().map_or(&nothing, |read| &read.inventory);
     let reader = snapshot.as_ref().and_then(|read| read.reader());
     let found = assess_command(ctx, reader, inventory, judgement, ctx.now()).await;

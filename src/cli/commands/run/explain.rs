@@ -10,8 +10,9 @@ use crate::{
     inventory::Inventory,
     push_check::assess_command,
     redbutton::{
-        ImpactLevel, ImpactLine, KeepOffer, Refusal,
+        Exposure, ImpactLevel, ImpactLine, KeepOffer, Refusal,
         command::{Assessment, BrokenRule, Judgement, Verdict, plan_command},
+        outside_the_gate,
     },
     runtime::{
         context::Ctx,
@@ -45,8 +46,11 @@ struct Volume {
     pvc: String,
     backup: BackupStatus,
     why: String,
-    /// Whether its volume outlives it.
+    /// Whether its PV was read with Retain.
     kept: bool,
+    /// Whether the guard refuses its deletion, because its PV lacks Retain.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    guarded: bool,
 }
 
 #[derive(Serialize)]
@@ -97,9 +101,24 @@ impl Impact {
         if let Some(namespace) = &ctx.globals.namespace {
             Arc::make_mut(&mut inventory.identity).namespace = namespace.as_str().into();
         }
-        let assessment = assess_command(ctx, reader, &inventory, judgement, now).await;
+        let assessment = assess_command(ctx, reader.clone(), &inventory, judgement, now).await;
         let is_read = exit == Exit::Healthy;
         let mut impact = Self::of(judgement, &assessment, is_read);
+        let data = assessment.data();
+        let has_new = data.all_pvcs().any(|it| it.exposure == Exposure::KeptFirst);
+        // Whoever asks may run the command in another way, so only the confirmation counts on the gate.
+        if has_new || data.keeping.is_relied_on {
+            let outside = outside_the_gate(&inventory);
+            let assessment = assess_command(ctx, reader, &outside, judgement, now).await;
+            let direct = Self::of(judgement, &assessment, is_read);
+            (impact.lines, impact.volumes) = (direct.lines, direct.volumes);
+        }
+        if has_new {
+            let text = "only `redbutton run` first sets Retain on the new volumes, so that their data stays";
+            impact
+                .lines
+                .push(ImpactLine::new(ImpactLevel::Caution, text));
+        }
         impact.lines.extend(super::assess::unread_notes(&inventory));
         impact
             .lines
@@ -133,7 +152,8 @@ impl Impact {
             pvc: deleted.pvc.to_string(),
             backup: deleted.backup.status,
             why: deleted.backup.reason.clone(),
-            kept: deleted.is_kept(),
+            kept: deleted.exposure == Exposure::Kept,
+            guarded: deleted.exposure == Exposure::Guarded,
         });
         Self {
             lines,

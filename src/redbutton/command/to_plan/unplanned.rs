@@ -10,7 +10,7 @@ use crate::{
             catalog::invocation::Call,
             normalize::{Command, Context, commands},
         },
-        planner::impact::reach::Exposure,
+        model::data_effect::Exposure,
     },
 };
 
@@ -71,9 +71,8 @@ impl Unknown {
     pub(in crate::redbutton::command) fn describe(&self, exposure: Exposure) -> String {
         let advice = match (self.is_here, exposure) {
             (true, Exposure::Kept) => "the volumes are kept, so their data stays",
-            (true, Exposure::KeptFirst) => {
-                "new volumes are kept first, but it also runs if that fails"
-            }
+            (true, Exposure::KeptFirst) => "redbutton first sets Retain on the new volumes",
+            (true, Exposure::Guarded) => "the guard refuses to delete a PVC whose PV lacks Retain",
             (true, Exposure::Exposed) => "`redbutton volumes keep` protects them",
             (false, _) => "`redbutton volumes keep` protects them in the cluster that it goes to",
         };

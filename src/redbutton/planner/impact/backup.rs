@@ -7,7 +7,7 @@ use crate::{
     redbutton::{
         DataAtRisk, ImpactLevel, ImpactLine, OperationPlan,
         model::{
-            data_effect::{DeletedBy, DeletedPvc},
+            data_effect::{DeletedBy, DeletedPvc, Exposure},
             plan::Certainty,
         },
         operation::{Operation, StorageOperation},
@@ -148,6 +148,7 @@ fn deleted(pvc: &Claim, data: DataAtRisk, backup: Coverage) -> DeletedPvc {
         pvc: pvc.meta.key.clone(),
         uid: pvc.meta.uid.clone(),
         data,
+        exposure: Exposure::Exposed,
         backup,
         with_namespace: false,
         by: DeletedBy::Change,

@@ -1,4 +1,4 @@
-//! The PVCs to which the backup rule does not apply: those whose volume is kept, and temporary ones.
+//! The PVCs to which the backup rule does not apply: those whose data stays, and temporary ones.
 
 use std::sync::Arc;
 
@@ -9,18 +9,22 @@ use super::{
     format::names,
 };
 use crate::{
-    domain::{Claim, Volume, counted},
+    domain::{Claim, Kind, Volume, counted},
     insight::volumes::{
         backup::{BackupStatus, Coverage},
-        keeping::{bound_pvc, is_kept, managing_app, temporary_use, why_left_alone},
+        guard,
+        keeping::{
+            BoundVolumes, LeftAlone, bound_pvc, is_kept, managing_app, temporary_use,
+            why_left_alone,
+        },
         released::describe_use,
         terminating::is_being_deleted,
     },
-    inventory::Inventory,
+    inventory::{Inventory, KeepChoice, Keeping},
     redbutton::{
         DataAtRisk, ImpactLevel, ImpactLine, OperationPlan, Tier,
         model::{
-            data_effect::{DeletedBy, DeletedPvc},
+            data_effect::{DeletedBy, DeletedPvc, Exposure},
             plan::Certainty,
         },
     },
@@ -32,22 +36,82 @@ fn can_be_kept(inventory: &Inventory, pv: &Volume) -> bool {
     bound_pvc(inventory, pv).is_some_and(|pvc| why_left_alone(pv, pvc, exclusions).is_none())
 }
 
-/// Whether a PV lacks Retain, and gets it before the next change.
-pub(super) fn is_kept_first(inventory: &Inventory, pv: &Volume) -> bool {
-    !is_kept(pv) && inventory.keeps_volumes() && can_be_kept(inventory, pv)
+/// Returns the cluster as another client meets it, before whose change no gate sets Retain.
+pub(crate) fn outside_the_gate(inventory: &Inventory) -> Inventory {
+    let mut outside = inventory.clone();
+    if inventory.keeps_volumes() {
+        outside.set_keeping(Keeping {
+            file: None,
+            ..inventory.keeping().clone()
+        });
+    }
+    outside
 }
 
-/// Whether a PV has Retain by the time that the change is sent. If that is the gate's doing, the plan
-/// relies on it.
+/// Whether the gate sends the change, and keeps the new volumes before that.
+fn keeps_first(inventory: &Inventory) -> bool {
+    inventory.keeps_volumes() && inventory.keeping().file.is_some()
+}
+
+/// Whether the data of a PVC that is not excluded stays, even if the PVC was not read.
+pub(in crate::redbutton) fn protects_unlisted(inventory: &Inventory) -> bool {
+    keeps_first(inventory) || guard::holds(inventory)
+}
+
+/// Records that a plan counts on the gate to keep the volumes that it does not name. The guard
+/// protects them if that fails.
+pub(super) fn rely_on_keeping(plan: &mut OperationPlan, inventory: &Inventory) {
+    plan.keeping.is_relied_on |= !guard::holds(inventory);
+}
+
+/// Returns the exposure of a PV to a deletion of its PVC that is this certain.
+pub(super) fn exposure_of(inventory: &Inventory, pv: &Volume, certainty: Certainty) -> Exposure {
+    if is_kept(pv) {
+        return Exposure::Kept;
+    }
+    let Some(pvc) = bound_pvc(inventory, pv) else {
+        return Exposure::Exposed;
+    };
+    // the guard cannot take back a deletion that the server has accepted
+    let is_guarded = pvc.meta.deleting.is_none() && guard::holds(inventory);
+    match why_left_alone(pv, pvc, &inventory.keeping().exclusions) {
+        None if keeps_first(inventory) => Exposure::KeptFirst,
+        Some(LeftAlone::InGit(_))
+            if is_guarded && certainty == Certainty::Known && keeps_first(inventory) =>
+        {
+            Exposure::KeptFirst
+        }
+        None | Some(LeftAlone::InGit(_)) if is_guarded => Exposure::Guarded,
+        None | Some(_) => Exposure::Exposed,
+    }
+}
+
+/// Returns the exposure of a PVC that a plan deletes, or may. If the gate's keeping decides it, the plan
+/// relies on that.
+pub(super) fn exposure_in(
+    plan: &mut OperationPlan,
+    inventory: &Inventory,
+    pvc: &Claim,
+) -> Exposure {
+    let Some(pv) = inventory.volumes.find("", &pvc.volume) else {
+        return Exposure::Exposed;
+    };
+    let exposure = exposure_of(inventory, pv, plan.certainty);
+    if exposure == Exposure::KeptFirst {
+        // the guard would refuse a known deletion, and does not stop one that has begun
+        plan.keeping.is_relied_on |=
+            plan.certainty == Certainty::Known || pvc.meta.deleting.is_some();
+        rely_on_keeping(plan, inventory);
+    }
+    exposure
+}
+
+/// Whether a PV whose PVC stays has Retain by the time that the change is sent. If that is the gate's
+/// doing, the plan relies on it.
 pub(super) fn will_be_kept(plan: &mut OperationPlan, inventory: &Inventory, pv: &Volume) -> bool {
-    let is_new = is_kept_first(inventory, pv);
-    plan.keeping.is_relied_on |= is_new;
-    is_new || is_kept(pv)
-}
-
-fn has_kept_volume(plan: &mut OperationPlan, inventory: &Inventory, pvc: &Claim) -> bool {
-    let pv = inventory.volumes.find("", &pvc.volume);
-    pv.is_some_and(|pv| will_be_kept(plan, inventory, pv))
+    let exposure = exposure_of(inventory, pv, Certainty::Possible);
+    plan.keeping.is_relied_on |= exposure == Exposure::KeptFirst;
+    exposure <= Exposure::KeptFirst
 }
 
 /// Notes whether keeping would spare a PVC the override.
@@ -72,6 +136,7 @@ fn record(cx: &ImpactContext<'_>, pvc: &Claim, data: DataAtRisk) -> DeletedPvc {
         pvc: pvc.meta.key.clone(),
         uid: pvc.meta.uid.clone(),
         data,
+        exposure: Exposure::Exposed,
         backup: match data {
             DataAtRisk::Lost => cx
                 .backups
@@ -83,25 +148,61 @@ fn record(cx: &ImpactContext<'_>, pvc: &Claim, data: DataAtRisk) -> DeletedPvc {
     }
 }
 
-/// Adds a deleted PVC whose volume is kept. `data` describes that volume.
-pub(super) fn of_kept(plan: &mut OperationPlan, cx: &ImpactContext<'_>, pvc: &Claim, data: &str) {
-    plan.raise_tier(Tier::Destroy);
-    let text = format!("{data} stay (reclaim policy Retain), and can be brought back");
-    let several = "leave their data (reclaim policy Retain), and can be brought back";
-    push(
-        plan,
-        ImpactLine::new(ImpactLevel::Plain, text)
+fn staying(cx: &ImpactContext<'_>, pvc: &Claim, exposure: Exposure) -> DeletedPvc {
+    DeletedPvc {
+        exposure,
+        ..record(cx, pvc, DataAtRisk::Stays)
+    }
+}
+
+/// Adds a deleted PVC if its data stays. `data` describes its volume. Returns whether it was added.
+pub(super) fn of_staying(
+    plan: &mut OperationPlan,
+    cx: &ImpactContext<'_>,
+    pvc: &Claim,
+    data: &str,
+) -> bool {
+    let (subject, key) = (subject(plan.operation, pvc), &pvc.meta.key);
+    let exposure = exposure_in(plan, cx.inventory, pvc);
+    let (line, list, several) = match exposure {
+        Exposure::Kept => (
+            ImpactLine::new(
+                ImpactLevel::Plain,
+                format!("{data} stay (reclaim policy Retain), and can be brought back"),
+            )
+            .with_brief(format!("{subject} leaves its data behind in a kept volume")),
+            "the data of these PVCs stays in kept volumes",
+            "leave their data (reclaim policy Retain), and can be brought back",
+        ),
+        Exposure::KeptFirst => (
+            ImpactLine::new(
+                ImpactLevel::Plain,
+                format!(
+                    "{data} stay, because redbutton sets Retain first, and can be brought back"
+                ),
+            )
             .with_brief(format!(
-                "{} leaves its data behind in a kept volume",
-                subject(plan.operation, pvc)
-            ))
-            .listed(
-                "the data of these PVCs stays in kept volumes",
-                short_name(cx, pvc),
+                "{subject} leaves its data behind, because redbutton sets Retain first"
+            )),
+            "the data of these PVCs stays, because redbutton sets Retain first",
+            "leave their data, because redbutton sets Retain first",
+        ),
+        Exposure::Guarded => (
+            ImpactLine::new(
+                ImpactLevel::Caution,
+                format!(
+                    "{data} stay: the PV lacks Retain, so the guard refuses the deletion until you run `redbutton volumes keep {key}`"
+                ),
             ),
-        several,
-    );
-    plan.add_volume(record(cx, pvc, DataAtRisk::Stays));
+            "the guard refuses to delete these PVCs until you run `redbutton volumes keep`",
+            "lack Retain, so the guard refuses their deletion until you run `redbutton volumes keep`",
+        ),
+        Exposure::Exposed => return false,
+    };
+    plan.raise_tier(Tier::Destroy);
+    push(plan, line.listed(list, short_name(cx, pvc)), several);
+    plan.add_volume(staying(cx, pvc, exposure));
+    true
 }
 
 /// Says whether a kept PV can be created again after its deletion.
@@ -122,7 +223,7 @@ pub(super) fn of_manifest(plan: &mut OperationPlan, inventory: &Inventory) {
 }
 
 /// Adds a bound PVC if deleting it takes no typed text: it is temporary, or only within the reach of a
-/// command while its volume is kept. Returns whether it was added.
+/// command while its data stays. Returns whether it was added.
 pub(super) fn of_spared(plan: &mut OperationPlan, cx: &ImpactContext<'_>, pvc: &Claim) -> bool {
     let inventory = cx.inventory;
     if let Some(purpose) = temporary_use(pvc) {
@@ -140,15 +241,22 @@ pub(super) fn of_spared(plan: &mut OperationPlan, cx: &ImpactContext<'_>, pvc: &
         });
         return true;
     }
-    let is_spared = plan.certainty == Certainty::WithinReach
-        && inventory.keeps_volumes()
-        && has_kept_volume(plan, inventory, pvc);
+    if plan.certainty != Certainty::WithinReach || !is_protecting(inventory) {
+        return false;
+    }
+    let exposure = exposure_in(plan, inventory, pvc);
+    let is_spared = exposure != Exposure::Exposed;
     if is_spared {
         // the gate also keeps the volumes that are bound after this plan
-        plan.keeping.is_relied_on = true;
-        plan.add_spared(record(cx, pvc, DataAtRisk::Stays));
+        rely_on_keeping(plan, inventory);
+        plan.add_spared(staying(cx, pvc, exposure));
     }
     is_spared
+}
+
+/// Whether the user has chosen to protect the volumes, by keeping or by the guard.
+pub(super) fn is_protecting(inventory: &Inventory) -> bool {
+    inventory.keeps_volumes() || guard::holds(inventory)
 }
 
 fn temporary_line(
@@ -174,8 +282,8 @@ pub(super) fn of_left_alone(plan: &mut OperationPlan, cx: &ImpactContext<'_>, pv
     let inventory = cx.inventory;
     let pv = inventory.volumes.find("", &pvc.volume);
     let reason = pv
-        .filter(|pv| !is_kept(pv))
-        .filter(|_| plan.certainty > Certainty::Known && inventory.keeps_volumes())
+        .filter(|_| plan.certainty > Certainty::Known && is_protecting(inventory))
+        .filter(|pv| exposure_of(inventory, pv, plan.certainty) == Exposure::Exposed)
         .and_then(|pv| why_left_alone(pv, pvc, &inventory.keeping().exclusions));
     let Some(reason) = reason else { return false };
     let text = format!(
@@ -183,22 +291,20 @@ pub(super) fn of_left_alone(plan: &mut OperationPlan, cx: &ImpactContext<'_>, pv
         pvc.meta.key
     );
     plan.add_impact(ImpactLevel::Loss, text);
-    plan.keeping.is_relied_on = true;
+    rely_on_keeping(plan, inventory);
     plan.add_volume(record(cx, pvc, DataAtRisk::Lost));
     true
 }
 
 /// Adds a bound PVC within the reach of a command.
 pub(super) fn of_reached(plan: &mut OperationPlan, cx: &ImpactContext<'_>, pvc: &Claim) {
-    if has_kept_volume(plan, cx.inventory, pvc) {
-        let data = format!(
-            "{}{} on {}",
-            prefix(plan.operation, pvc),
-            pvc.capacity.bytes(),
-            pvc.volume
-        );
-        of_kept(plan, cx, pvc, &data);
-    } else if !of_left_alone(plan, cx, pvc) {
+    let data = format!(
+        "{}{} on {}",
+        prefix(plan.operation, pvc),
+        pvc.capacity.bytes(),
+        pvc.volume
+    );
+    if !of_staying(plan, cx, pvc, &data) && !of_left_alone(plan, cx, pvc) {
         of_backup(plan, cx, pvc, DataAtRisk::Lost);
         offer_for(plan, cx.inventory, pvc);
     }
@@ -240,17 +346,53 @@ pub(super) fn of_claim_ref_removed(plan: &mut OperationPlan, pvs: &[&Arc<Volume>
     }
 }
 
-/// Names the kept PVCs within the reach of a command.
+/// Names the PVCs within the reach of a command whose data stays.
 pub(super) fn name_spared(plan: &mut OperationPlan) {
-    let kept = plan.spared_pvcs().filter(|it| it.is_kept());
-    let keys: Vec<String> = kept.map(|it| it.pvc.to_string()).collect();
-    if !keys.is_empty() {
-        let text = format!(
-            "its effect cannot be computed. It may delete {}, whose data stays and can be brought back: {}",
-            counted(keys.len(), "kept PVC"),
-            names(&keys)
-        );
-        plan.add_impact(ImpactLevel::Caution, text);
+    for (exposure, noun, fate) in [
+        (Exposure::Kept, "kept PVC", "and can be brought back"),
+        (
+            Exposure::KeptFirst,
+            "PVC",
+            "because redbutton sets Retain first",
+        ),
+        (
+            Exposure::Guarded,
+            "PVC",
+            "because the guard refuses that without Retain",
+        ),
+    ] {
+        let spared = plan.spared_pvcs().filter(|it| it.exposure == exposure);
+        let keys: Vec<String> = spared.map(|it| it.pvc.to_string()).collect();
+        if !keys.is_empty() {
+            let text = format!(
+                "its effect cannot be computed. It may delete {}, whose data stays {fate}: {}",
+                counted(keys.len(), noun),
+                names(&keys)
+            );
+            plan.add_impact(ImpactLevel::Caution, text);
+        }
+    }
+}
+
+/// Has a command that may delete any PVC, such as a script, wait for the keeping. Once that has failed,
+/// the command needs the override instead, because it may be the repair.
+pub(in crate::redbutton) fn of_unknown_effect(plan: &mut OperationPlan, inventory: &Inventory) {
+    let is_listed = |kind: Kind| inventory.is_listed(kind.as_str());
+    let is_all_kept = || {
+        is_listed(Kind::Claim)
+            && is_listed(Kind::Volume)
+            && BoundVolumes::of(inventory).to_keep.is_empty()
+    };
+    match &inventory.keeping().choice {
+        KeepChoice::On => rely_on_keeping(plan, inventory),
+        KeepChoice::Failing(reason) if !guard::holds(inventory) && !is_all_kept() => {
+            plan.require_override(DataAtRisk::Lost);
+            let text = format!(
+                "keeping has failed, so a new PVC that it deletes loses its data: {reason}"
+            );
+            plan.add_impact(ImpactLevel::Loss, text);
+        }
+        KeepChoice::Off | KeepChoice::Failing(_) => {}
     }
 }
 
@@ -260,8 +402,8 @@ pub(in crate::redbutton) fn of_unlisted(
     inventory: &Inventory,
     reason: &str,
 ) {
-    if inventory.keeps_volumes() {
-        plan.keeping.is_relied_on = true;
+    if protects_unlisted(inventory) {
+        rely_on_keeping(plan, inventory);
         let text = format!("which PVCs it deletes: {reason}. The data of kept volumes stays");
         plan.add_impact(ImpactLevel::Unknown, text);
     } else {

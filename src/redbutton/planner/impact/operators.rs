@@ -67,7 +67,7 @@ pub(super) fn add(plan: &mut OperationPlan, cx: &ImpactContext<'_>, destruction:
     let mut pvs = destruction.volumes(inventory);
     pvs.retain(|pv| match bound_pvc(inventory, pv) {
         Some(pvc) => temporary_use(pvc).is_none(),
-        None => former_temporary_use(inventory, pv).is_none(),
+        None => former_temporary_use(pv).is_none(),
     });
     let are_pvs_unread = *storage != Storage::Volume && !inventory.is_listed(Kind::Volume.as_str());
     let is_certainly_lvm =

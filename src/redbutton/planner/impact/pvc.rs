@@ -11,14 +11,14 @@ use crate::{
     insight::{
         capacity,
         volumes::{
-            keeping::{PROVISIONED_BY, class::NO_PROVISIONER},
+            keeping::{self, PROVISIONED_BY, class::NO_PROVISIONER},
             released::describe_release,
             terminating::mounted_by,
         },
     },
     redbutton::{
         DataAtRisk, ImpactLevel, ImpactLine, OperationPlan, Tier,
-        model::prediction::Prediction,
+        model::{data_effect::Exposure, prediction::Prediction},
         operation::{Operation, StorageOperation, kubernetes::storage::size},
     },
 };
@@ -58,12 +58,12 @@ pub(super) fn of_data(plan: &mut OperationPlan, cx: &ImpactContext<'_>, claim: &
         used(plan, cx, claim),
     );
     let data = format!("{prefix}{size}{used} on {}", claim.volume);
+    if kept::of_staying(plan, cx, claim, &data) {
+        return;
+    }
     let (subject, name) = (subject(plan.operation, claim), short_name(cx, claim));
     let amount = used_space(cx, claim).unwrap_or_else(|| format!("up to {size}"));
     let (line, several) = match cx.inventory.volumes.find("", &claim.volume) {
-        Some(pv) if kept::will_be_kept(plan, cx.inventory, pv) => {
-            return kept::of_kept(plan, cx, claim, &data);
-        }
         Some(pv) if !pv.reclaim.is_empty() => {
             plan.raise_tier(Tier::Catastrophe);
             let text = format!("{data} are deleted (reclaim policy {})", pv.reclaim);
@@ -187,7 +187,8 @@ fn stays_unbound(plan: &mut OperationPlan, cx: &ImpactContext<'_>, pvc: &Claim) 
         && marks.has("pv.kubernetes.io/bind-completed")
         && !marks.has("pv.kubernetes.io/bound-by-controller");
     let has_other = provisions || inventory.volumes.iter().any(|other| is_spare(other));
-    (names_static_pv || !has_other) && kept::will_be_kept(plan, inventory, pv)
+    (names_static_pv || !has_other)
+        && kept::exposure_in(plan, inventory, pvc) <= Exposure::KeptFirst
 }
 
 /// Adds the controllers that recreate the PVC empty.
@@ -335,12 +336,15 @@ pub(in crate::redbutton) fn of_volume(
         let text = format!("{size} may stay in the storage, with nothing referring to them");
         plan.add_impact(ImpactLevel::Loss, text);
     } else if is_kept {
+        let why = if keeping::is_kept(volume) {
+            "reclaim policy Retain"
+        } else {
+            "redbutton sets Retain first"
+        };
         plan.impact.push(
             ImpactLine::new(
                 ImpactLevel::Plain,
-                format!(
-                    "{size} in the storage stay (reclaim policy Retain); only the PV is deleted"
-                ),
+                format!("{size} in the storage stay ({why}); only the PV is deleted"),
             )
             .with_brief(format!(
                 "only the PV is deleted: its data ({size}) stays in the storage"

@@ -25,14 +25,17 @@ use crate::{
         graph::Graph,
         volumes::{
             backup::{self, BackupStatus, Backups},
-            keeping::{is_kept, temporary_use},
+            keeping::temporary_use,
             operators::Destruction,
         },
     },
     inventory::Inventory,
     redbutton::{
         DataAtRisk, ImpactLevel, OperationPlan,
-        model::plan::{Certainty, WriteScope},
+        model::{
+            data_effect::Exposure,
+            plan::{Certainty, WriteScope},
+        },
         operation::Operation,
     },
 };
@@ -145,23 +148,13 @@ pub(in crate::redbutton) fn plan_reach(
     out
 }
 
-/// What a deletion that is not predicted would do to the data of a bound PVC.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(in crate::redbutton) enum Exposure {
-    Kept,
-    /// The data stays if the keeping before the change succeeds.
-    KeptFirst,
-    Exposed,
-}
-
 /// Returns the exposure of the PVC that is protected least.
 pub(in crate::redbutton) fn worst_exposure(inventory: &Inventory) -> Exposure {
     let pvcs = inventory.claims.iter();
     let lasting = pvcs.filter(|pvc| !pvc.volume.is_empty() && temporary_use(pvc).is_none());
     let exposures = lasting.map(|pvc| match inventory.volumes.find("", &pvc.volume) {
-        Some(pv) if is_kept(pv) => Exposure::Kept,
-        Some(pv) if kept::is_kept_first(inventory, pv) => Exposure::KeptFirst,
-        Some(_) | None => Exposure::Exposed,
+        Some(pv) => kept::exposure_of(inventory, pv, Certainty::WithinReach),
+        None => Exposure::Exposed,
     });
     exposures.max().unwrap_or(Exposure::Kept)
 }
@@ -454,8 +447,8 @@ fn of_dependents(plan: &mut OperationPlan, cx: &ImpactContext<'_>, object: &Obje
 fn of_anything(plan: &mut OperationPlan, cx: &ImpactContext<'_>) {
     of_pvcs(plan, cx, None, |_| true);
     // every deleted PVC leaves a Released PV then, which would have any such command need the override
-    if cx.inventory.keeps_volumes() {
-        plan.keeping.is_relied_on = true;
+    if kept::is_protecting(cx.inventory) {
+        kept::rely_on_keeping(plan, cx.inventory);
     } else {
         of_reclaim_policy(plan, cx, &[]);
     }

@@ -3,25 +3,35 @@
 //!
 //! Controllers stop pods for reasons that no list can hold, so only the exceptions are listed.
 
+use std::collections::BTreeSet;
+
 use super::{
     backup::{of_backup, short_name},
+    cascade::are_pvcs_read,
     context::ImpactContext,
     kept,
     ownership::EVERY_NAME,
     reach::APP_SET,
 };
 use crate::{
-    domain::{Claim, Kind, Object, ObjectRef, Text},
+    domain::{Claim, Freshness, Kind, Object, ObjectRef, Text},
     insight::volumes::terminating::{holders, is_losing_data},
     inventory::Inventory,
     redbutton::{
         DataAtRisk, ImpactLevel, ImpactLine, OperationPlan, Tier,
-        model::{plan::WriteScope, prediction::Prediction},
+        model::{
+            data_effect::Exposure,
+            plan::{Certainty, WriteScope},
+            prediction::Prediction,
+        },
         operation::{
             AppOperation, JobOperation, NodeOperation, Operation, VmOperation, WorkloadOperation,
         },
     },
 };
+
+pub(in crate::redbutton) const UNREAD_PVCS: &str =
+    "whether it stops the last pod of a PVC that is being deleted: not all PVCs were read";
 
 /// The kinds whose objects can change or go without stopping a pod. ConfigMaps and Secrets are not
 /// among them, because reloaders restart their users, nor are PDBs, which may hold up a drain.
@@ -169,6 +179,9 @@ fn stops_no_pod(plan: &OperationPlan, target: &Object) -> bool {
 /// Adds the PVCs in the plan's scopes that are being deleted, unless it already has them.
 pub(in crate::redbutton::planner) fn add_pvcs(plan: &mut OperationPlan, cx: &ImpactContext<'_>) {
     let inventory = cx.inventory;
+    if has_forbidden_pvcs(inventory, &plan.scopes) {
+        plan.add_impact(ImpactLevel::Unknown, UNREAD_PVCS);
+    }
     let pvcs = inventory.claims.iter();
     for pvc in pvcs.filter(|pvc| is_losing_data(inventory, pvc)) {
         if plan
@@ -179,6 +192,16 @@ pub(in crate::redbutton::planner) fn add_pvcs(plan: &mut OperationPlan, cx: &Imp
             add_pvc(plan, cx, pvc);
         }
     }
+}
+
+/// Whether the user lacks the permission to list the PVCs in one of some scopes.
+fn has_forbidden_pvcs(inventory: &Inventory, scopes: &BTreeSet<WriteScope>) -> bool {
+    let is_read = |scope: &WriteScope| matches!(scope, WriteScope::Namespace(name) if are_pvcs_read(inventory, name));
+    matches!(
+        inventory.freshness(Kind::Claim),
+        Freshness::Forbidden(_) | Freshness::Partial(..)
+    ) && !inventory.is_dump()
+        && !scopes.iter().all(is_read)
 }
 
 fn contains(inventory: &Inventory, scope: &WriteScope, pvc: &Claim) -> bool {
@@ -223,7 +246,15 @@ fn add_pvc(plan: &mut OperationPlan, cx: &ImpactContext<'_>, pvc: &Claim) {
     }
     let pv = inventory.volumes.find("", &pvc.volume);
     if pv.is_some_and(|pv| kept::will_be_kept(plan, inventory, pv)) {
-        let text = format!("PVC {key} is being deleted: its volume is kept first");
+        let text = format!("PVC {key} is being deleted: redbutton first sets Retain on its PV");
+        return plan.add_impact(ImpactLevel::Caution, text);
+    }
+    if pv.is_some_and(|pv| {
+        kept::exposure_of(inventory, pv, Certainty::Possible) == Exposure::Guarded
+    }) {
+        let text = format!(
+            "the namespace of PVC {key} is being deleted: the guard holds the PVC until you run `redbutton volumes keep {key}`"
+        );
         return plan.add_impact(ImpactLevel::Caution, text);
     }
     plan.raise_tier(Tier::Destroy);

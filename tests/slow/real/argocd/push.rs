@@ -107,10 +107,11 @@ async fn an_earlier_commit_that_removes_a_pvc_needs_the_override() {
         screen.send("p");
         screen.wait("Reason?");
         screen.send(&format!("the shop is down{BREAK}"));
-        screen.wait("Type \"shop\"");
         screen.wait("app shop syncs this automatically, and prunes");
         screen.wait_in_dialog("PVC shop/data");
         screen.wait_in_dialog("it deletes shop/pvc.yaml");
+        // The PV has Retain.
+        assert!(!screen.text().contains("Type \""), "{}", screen.text());
     });
 
     // The second plan finds this, and opens a new dialog.

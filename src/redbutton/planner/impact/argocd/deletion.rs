@@ -47,7 +47,7 @@ pub(super) fn of_listed(
 pub(super) fn of_unlisted(plan: &mut OperationPlan, cx: &ImpactContext<'_>, app: &App) {
     if app.resources.is_empty() && app.sync == SyncStatus::Unknown && !app.history.is_empty() {
         let name = &app.meta.key.name;
-        if app.deploys_beside_itself() && cx.inventory.keeps_volumes() {
+        if app.deploys_beside_itself() && kept::protects_unlisted(cx.inventory) {
             let reason = format!("application {name} has no resource list");
             return kept::of_unlisted(plan, cx.inventory, &reason);
         }

@@ -194,3 +194,67 @@ async fn the_check_claims_no_failure_or_loss_that_is_not_certain() {
         "{report:#}"
     );
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_guard_holds_the_pvc_of_a_push_that_was_confirmed_without_a_login() {
+    let Some(argo) = ArgoCd::start().await else {
+        return;
+    };
+    let site = Site::new(&argo, "held");
+    let guarded = site.redbutton("volumes guard --yes").await;
+    assert_eq!(guarded.code, 0, "{guarded:?}");
+    let (sources, automated) = ([site.source("shop")], json!({"prune": true}));
+    let app = application("held-shop", "held-shop", &sources, &automated, &[]);
+    let mut files = Files::from([
+        ("argocd-apps/shop.json".into(), app.to_string()),
+        (
+            "shop/settings.json".into(),
+            config_map("settings", "1").to_string(),
+        ),
+        ("shop/data.json".into(), pvc("data", &json!({})).to_string()),
+    ]);
+    site.commit(&files);
+    site.deploy().await;
+    let before = site.pvcs().await;
+    let volume = before["held-shop/data"]["spec"]["volumeName"]
+        .as_str()
+        .unwrap();
+    let path = format!("/api/v1/persistentvolumes/{volume}");
+    let policy =
+        async || argo.get(&path).await.unwrap()["spec"]["persistentVolumeReclaimPolicy"].take();
+
+    files.remove("shop/data.json");
+    site.commit(&files);
+    let report = site.check("admin").await;
+    let message = report["findings"][0]["message"].to_string();
+    assert!(
+        message.contains("the guard refuses that") && stopped_for(&report).is_empty(),
+        "{report:#}"
+    );
+    block_in_place(|| {
+        install_hook(&site, "bad");
+        let mut screen = push_at_terminal(&site);
+        screen.wait("Type yes");
+        screen.send("y\r");
+        let (code, printed) = screen.end();
+        assert_eq!(code, 0, "{printed}");
+    });
+    site.settle().await;
+    let app = argo.get(&format!("{APPS}/held-shop")).await.unwrap();
+    let operation = app["status"]["operationState"].to_string();
+    assert!(operation.contains("redbutton-guard-pvcs"), "{operation}");
+    assert!(site.pvcs().await.contains_key("held-shop/data"));
+    assert_eq!(policy().await, "Delete");
+
+    files.insert("README.md".into(), "The shop".into());
+    site.commit(&files);
+    let pushed = block_in_place(|| {
+        install_hook(&site, "admin");
+        Run::of(site.command("git").arg("push"))
+    });
+    assert_eq!(
+        (pushed.code, policy().await),
+        (0, json!("Retain")),
+        "{pushed:?}"
+    );
+}

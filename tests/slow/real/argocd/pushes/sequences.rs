@@ -25,6 +25,8 @@ struct Outcome {
     lost: Vec<String>,
     /// The PVCs that still have `Force` and `Replace` in the cluster, so that the next sync deletes them.
     awaiting_replacement: Vec<String>,
+    /// The PVCs that still exist, although no Application has a manifest for them any more.
+    out_of_git: Vec<String>,
     /// An Application that is deleted and one that is new race for their objects.
     has_race: bool,
 }
@@ -47,6 +49,18 @@ fn is_replaced_by_sync(pvc: &Value) -> bool {
     pvc["metadata"]["annotations"]["argocd.argoproj.io/sync-options"] == "Force=true,Replace=true"
 }
 
+/// Whether an Application has a manifest for a PVC.
+fn deploys(app: &Value, pvc: &Value) -> bool {
+    let mut resources = app["status"]["resources"].as_array().into_iter().flatten();
+    resources.any(|resource| {
+        resource["kind"] == "PersistentVolumeClaim"
+            && ["namespace", "name"]
+                .iter()
+                .all(|field| resource[field] == pvc["metadata"][field])
+            && resource["requiresPruning"] != true
+    })
+}
+
 /// Returns what a report has got wrong.
 fn mistakes(report: &Value, outcome: &Outcome, has_login: bool) -> Vec<String> {
     let mut mistakes = Vec::new();
@@ -64,7 +78,9 @@ fn mistakes(report: &Value, outcome: &Outcome, has_login: bool) -> Vec<String> {
     for pvc in stopped.iter().filter(|pvc| !outcome.lost.contains(pvc)) {
         // Only a login shows whether a push starts a sync. Removing a field from a replaced object does not.
         let awaits_sync = !has_login && outcome.awaiting_replacement.contains(pvc);
-        if shows_what_runs && !is_put_off && !awaits_sync {
+        // Without a login, a removed manifest is a deletion whatever its Application does.
+        let is_removed = !has_login && outcome.out_of_git.contains(pvc);
+        if shows_what_runs && !is_put_off && !awaits_sync && !is_removed {
             mistakes.push(format!("PVC {pvc} was not deleted"));
         }
     }
@@ -131,6 +147,11 @@ async fn play(argo: &ArgoCd, index: usize, layout: Layout, seed: u64, pushes: us
             awaiting_replacement: after
                 .iter()
                 .filter(|(_, pvc)| is_replaced_by_sync(pvc))
+                .map(|(key, _)| key.clone())
+                .collect(),
+            out_of_git: after
+                .iter()
+                .filter(|(_, pvc)| !apps.iter().any(|app| deploys(app, pvc)))
                 .map(|(key, _)| key.clone())
                 .collect(),
             has_race: changes.contains(&Change::Rename)
