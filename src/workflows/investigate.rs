@@ -73,10 +73,11 @@ impl Depth<'_> {
                 Some(READY_WORKLOADS),
             ),
         };
-        let reads = Reads::plan(
+        let mut reads = Reads::plan(
             input,
             scan.worst(namespace).take(worst).map(|found| &***found),
         );
+        reads.add_owners(input.inventory);
         let ready = workloads.map(|count| ready_logs(input.inventory, namespace, count));
         let wanted = scan.wanted();
         if let Self::Wide(_) = self {

@@ -15,7 +15,7 @@ use crate::{
         Level,
         capacity::Loss,
         diagnosis::{
-            Conclusion, Description, Diagnosis, DiagnosisInput, Keep, confidence, is_large,
+            Conclusion, Description, Diagnosis, DiagnosisInput, Keep, causes, confidence, is_large,
             is_shipped, secret_path,
         },
         health::{
@@ -339,7 +339,10 @@ fn symptom_from_diagnosis(object: ObjectRef, diagnosis: &Diagnosis) -> Symptom {
         && diagnosis
             .first()
             .is_some_and(|cause| secret_path::writer_behind(&object, cause).is_some());
-    let is_critical = is_down && !is_user_of_writer;
+    let is_deleted = diagnosis
+        .first()
+        .is_some_and(|cause| cause.id == causes::WAITS_FOR_GUARD);
+    let is_critical = is_down && !is_user_of_writer && !is_deleted;
     Symptom {
         level: if is_critical {
             Level::Critical

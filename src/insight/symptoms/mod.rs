@@ -13,8 +13,10 @@ use super::{
     health::{crashes, drift, superseded},
     upgrades::node_update,
     volumes::{
+        guard::refusal::Refusal,
         released::is_reserved,
         terminating::{is_at_risk, terminating_namespace},
+        waiting::Wait,
     },
 };
 use crate::{
@@ -45,10 +47,18 @@ pub fn symptoms(inventory: &Inventory, profile: &Profile, now: Time) -> Vec<Symp
             .filter_map(|key| inventory.pods.get(key))
             .filter_map(|pod| pod_symptom(inventory, pod, now)),
     );
+    let waits = Wait::all(inventory, now);
+    found.extend(waits.iter().map(|wait| Symptom {
+        why: "a volume is not kept".into(),
+        ..symptom(Level::Warning, wait.root(), "waiting for the guard")
+    }));
+    let guarded = waits.iter().flat_map(|wait| &wait.to_keep);
+    let guarded: BTreeSet<_> = guarded.map(|pvc| &pvc.meta.key).collect();
     found.extend(
         inventory
             .claims
             .iter()
+            .filter(|claim| !guarded.contains(&claim.meta.key))
             .filter_map(|claim| claim_symptom(inventory, claim, now)),
     );
     found.extend(
@@ -294,7 +304,11 @@ fn app_symptom(inventory: &Inventory, app: &App) -> Option<Symptom> {
     if health == Health::Healthy && app.sync == SyncStatus::Synced && error.is_none() {
         return None;
     }
-    let broken = matches!(health, Health::Degraded | Health::Missing) || error.is_some();
+    // What the guard refuses has not happened, and a deleted Application misses its resources anyway.
+    let broken = match error.and_then(|error| Refusal::find(&error.message)) {
+        Some(_) => health == Health::Degraded,
+        None => matches!(health, Health::Degraded | Health::Missing) || error.is_some(),
+    };
     let level = if broken {
         Level::Critical
     } else {

@@ -1,20 +1,26 @@
-//! The key that takes the next step for a volume: keeping it, bringing it back, or restoring its data.
+//! The key that takes the next step for a volume: keeping it, bringing it back, restoring its data, or
+//! starting the sync again that waited for it.
 
 use crate::{
-    domain::{Claim, Kind, Object, ObjectRef, Volume},
+    domain::{Claim, Kind, Object, ObjectRef, Volume, distinct},
     insight::{
         diagnosis::{Cause, causes},
         volumes::{
+            guard,
             keeping::{BoundVolumes, bound_pvc, former_temporary_use, is_kept},
             released::{former_pvc, is_deleted_in_use, is_displaced, journal_only},
             terminating::{at_risk_in, is_at_risk, is_being_deleted},
+            waiting::{Wait, prunes, unfinished_sync},
         },
     },
     inventory::Inventory,
-    redbutton::operation::{Operation, keep::cluster},
+    redbutton::{
+        SyncOptions,
+        operation::{AppOperation, Operation, keep::cluster},
+    },
     tui::{
         app::{App, Screen},
-        modal::operation,
+        modal::{argocd_forms, operation},
         selection::current,
     },
 };
@@ -36,7 +42,7 @@ const RUNBOOKS: [&str; 10] = [
 /// An operation that is the next step for a volume.
 pub(in crate::tui) struct Rescue {
     operation: Operation,
-    /// The PV, or the PVC of one that is gone.
+    /// The PV, the PVC of one that is gone, or what waits for the guard.
     pub pv: ObjectRef,
     objects: Vec<ObjectRef>,
 }
@@ -50,6 +56,12 @@ impl Rescue {
                 objects: vec![cause.object.clone()],
             });
         }
+        if cause.runbook == causes::GUARD_SYNC_GIVEN_UP {
+            return Self::of_sync(&app.inventory, &cause.object);
+        }
+        if cause.id == causes::WAITS_FOR_GUARD {
+            return Self::of_wait(app, cause);
+        }
         if !RUNBOOKS.contains(&cause.runbook.as_str()) {
             return None;
         }
@@ -60,11 +72,59 @@ impl Rescue {
         objects.find_map(|object| Self::of_volume(inventory, volume_of(inventory, object)?))
     }
 
+    /// Starts a sync again that the guard has refused.
+    fn of_sync(inventory: &Inventory, object: &ObjectRef) -> Option<Self> {
+        let application = inventory.apps.get(&object.key)?;
+        let options = SyncOptions {
+            prune: prunes(application, unfinished_sync(application)?),
+            ..SyncOptions::default()
+        };
+        Some(Self {
+            operation: Operation::App(AppOperation::Sync(options)),
+            pv: object.clone(),
+            objects: vec![object.clone()],
+        })
+    }
+
+    /// Keeps all volumes for which a deletion waits.
+    fn of_wait(app: &App, cause: &Cause) -> Option<Self> {
+        let inventory = &app.inventory;
+        let (operation, objects): (_, Vec<ObjectRef>) =
+            match Wait::at(inventory, &cause.object, app.now) {
+                Some(wait) if !wait.to_mark.is_empty() => {
+                    (Operation::KEEP_VOLUMES, vec![cluster(inventory)])
+                }
+                Some(wait) => {
+                    let pvcs = wait.to_keep.into_iter().map(Claim::reference);
+                    (Operation::RETAIN_VOLUME, pvcs.collect())
+                }
+                // only the scan has read its owner, or a message is all there is
+                None => {
+                    let quoted = cause.evidence.iter().map(|evidence| &evidence.object);
+                    let pvs = quoted.filter_map(|object| volume_of(inventory, object));
+                    let pvs = pvs.filter(|pv| !is_kept(pv)).map(Volume::reference);
+                    (Operation::RETAIN_VOLUME, distinct(pvs).collect())
+                }
+            };
+        (!objects.is_empty()).then(|| Self {
+            operation,
+            pv: cause.object.clone(),
+            objects,
+        })
+    }
+
     /// The step for a PVC or a PV by itself, which need not have an incident.
     fn of_object(app: &App, object: &ObjectRef) -> Option<Self> {
         let inventory = &app.inventory;
+        if object.kind == guard::POLICY && object.key.name == guard::OF_PVCS {
+            return (!guard::holds(inventory)).then(|| Self {
+                operation: Operation::GUARD_VOLUMES,
+                pv: object.clone(),
+                objects: vec![cluster(inventory)],
+            });
+        }
         let pv = volume_of(inventory, object)?;
-        if is_displaced(pv) || former_temporary_use(inventory, pv).is_some() {
+        if is_displaced(pv) || former_temporary_use(pv).is_some() {
             return None;
         }
         Self::of_volume(inventory, pv).or_else(|| {
@@ -119,6 +179,10 @@ impl Rescue {
     pub(in crate::tui) fn label(&self) -> &'static str {
         if self.operation == Operation::REBIND_VOLUME {
             "bring the PVC back"
+        } else if self.operation == Operation::GUARD_VOLUMES {
+            "install the guard"
+        } else if matches!(self.operation, Operation::App(_)) {
+            "sync again"
         } else if self.operation == Operation::RESTORE {
             "restore"
         } else if self.operation == Operation::RETAIN_VOLUME && self.objects.len() == 1 {
@@ -129,7 +193,12 @@ impl Rescue {
     }
 
     pub(in crate::tui) fn begin(self, app: &mut App) {
-        operation::begin(app, self.operation, &self.objects);
+        match self.operation {
+            Operation::App(AppOperation::Sync(options)) => {
+                argocd_forms::open_sync(app, self.objects, options.prune)
+            }
+            other => operation::begin(app, other, &self.objects),
+        }
     }
 }
 

@@ -108,7 +108,7 @@ pub(crate) fn perform(app: &mut App, act: Act) {
         ),
         Act::FixCommit => plan(app, id, GitChange::Commit, prepared),
         Act::FixPush => plan(app, id, GitChange::Push, prepared),
-        Act::FixSync => open_sync(app, applications),
+        Act::FixSync => open_sync(app, applications, false),
         Act::FixRefresh => {
             request_action(
                 app,

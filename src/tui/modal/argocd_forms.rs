@@ -41,8 +41,8 @@ const OPTIONS: [(char, &str, &str); 4] = [
 /// Number of lines in the form other than the resource list.
 const FIXED_LINES: usize = 9;
 
-/// Opens the sync form.
-pub(crate) fn open_sync(app: &mut App, objects: Vec<ObjectRef>) {
+/// Opens the sync form, with or without pruning chosen.
+pub(crate) fn open_sync(app: &mut App, objects: Vec<ObjectRef>, prune: bool) {
     let mut resources = match objects.as_slice() {
         [object] => find_application(app, object)
             .map_or_else(Vec::new, |application| application.resources.clone()),
@@ -52,7 +52,10 @@ pub(crate) fn open_sync(app: &mut App, objects: Vec<ObjectRef>) {
     resources.compact_sort_by_key(|resource| (resource.sync, !resource.prune));
     app.modal = Some(Modal::Sync(Box::new(SyncForm {
         objects,
-        options: SyncOptions::default(),
+        options: SyncOptions {
+            prune,
+            ..SyncOptions::default()
+        },
         resources,
         marked: BTreeSet::new(),
         cursor: 0,

@@ -13,7 +13,10 @@ use std::{
 use super::{Diagnosis, DiagnosisInput, lookup::attachments};
 use crate::{
     domain::{ContainerState, Kind, LogKey, LogSize, Pod, Text, distinct},
-    insight::graph::{Graph, config_of},
+    insight::{
+        graph::{Graph, config_of},
+        volumes::waiting::owners_to_read,
+    },
     inventory::{DetailKey, Inventory},
 };
 
@@ -26,6 +29,8 @@ const MAX_WHOLE_LOGS: usize = 12;
 const MAX_CONFIG_OBJECTS: usize = 40;
 /// Maximum number of namespaces whose bindings are read for one diagnosis.
 const MAX_NAMESPACES: usize = 4;
+/// Maximum number of lists that are read for the owners of PVCs.
+const MAX_OWNER_LISTS: usize = 40;
 /// Phrases of the API server when it denies an identity.
 const DENIALS: [&str; 3] = [
     "forbidden: User",
@@ -85,6 +90,15 @@ impl Reads {
         self.details = distinct(std::mem::take(&mut self.details)).collect();
     }
 
+    /// Adds the owners of the PVCs that may wait for the guard. No diagnosis asks for them, because such a PVC
+    /// looks healthy.
+    pub(crate) fn add_owners(&mut self, inventory: &Inventory) {
+        let lists = owners_to_read(inventory, inventory.claims.iter().map(|pvc| &**pvc));
+        let new = lists.into_iter().filter(|key| !self.details.contains(key));
+        let new: Vec<DetailKey> = new.take(MAX_OWNER_LISTS).collect();
+        self.details.extend(new);
+    }
+
     /// Returns all logs.
     pub(crate) fn logs(&self) -> impl Iterator<Item = &LogKey> {
         self.own_logs.iter().chain(&self.called_logs)
@@ -115,6 +129,12 @@ impl Reads {
         self.details
             .extend(distinct(config).take(MAX_CONFIG_OBJECTS));
         self.details.extend(permissions(diagnosis));
+        let subject = &diagnosis.subject;
+        if subject.kind == Kind::Claim.as_str() {
+            let pvc = case.inventory.claims.get(&subject.key).map(|pvc| &**pvc);
+            self.details
+                .extend(owners_to_read(case.inventory, pvc.into_iter()));
+        }
         let waiting = pods.iter().filter(|pod| pod.phase == "Pending");
         let networks = waiting.flat_map(|pod| attachments::of(pod));
         self.details

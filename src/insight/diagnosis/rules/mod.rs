@@ -58,6 +58,9 @@ pub(crate) fn resource(cx: &mut Context<'_>, reference: &ObjectRef) -> bool {
 
 /// Examines an object of any kind.
 pub(crate) fn examine(cx: &mut Context<'_>, object: &Object) -> bool {
+    if storage::guard::examine_owner(cx, object) {
+        return true;
+    }
     let failing = match object {
         // The rules for these kinds handle stuck deletion themselves.
         Object::Pod(pod) => return pod::examine(cx, pod),
@@ -176,6 +179,7 @@ pub(crate) fn examine_subject(cx: &mut Context<'_>, object: &Object) -> bool {
     let fault = lost_data::examine(cx, object) || fault;
     // whatever else is wrong, a restart must not be the first thing that is tried
     let fault = storage::terminating::examine_user(cx, object) || fault;
+    let fault = storage::guard::examine_subject(cx, object) || fault;
     let fault = sealing_key::examine(cx, object) || fault;
     if !fault {
         pod::throttling::note(cx, object);

@@ -4,6 +4,7 @@ mod calls;
 mod comparisons;
 mod facts;
 mod fuse;
+mod guard;
 mod logs;
 mod look_alikes;
 mod network;

@@ -23,7 +23,7 @@ use crate::{
             lookup::{conditions, controller_logs},
             rules::{self, workload},
         },
-        volumes::terminating::is_still_wanted,
+        volumes::{terminating::is_still_wanted, waiting::refusal_in},
     },
     inventory::Inventory,
 };
@@ -41,10 +41,17 @@ const DELETION_GRACE: i64 = 300;
 pub(crate) fn examine(cx: &mut Context<'_>, app: &Arc<App>) -> bool {
     let object = app.reference();
     let before = cx.findings.mark();
+    let refused = rules::storage::guard::examine_app(cx, app);
+    let awaits_guard = refused == Some(true);
+    if awaits_guard && app.meta.deleting.is_some() {
+        return true;
+    }
     let mut failing = false;
     let (inventory, conditions) = (cx.inventory(), app.conditions.iter());
     for condition in conditions.filter(|condition| {
-        !is_false_alarm(inventory, app, condition) && !sync::is_outdated(app, condition)
+        !is_false_alarm(inventory, app, condition)
+            && !sync::is_outdated(app, condition)
+            && (refused.is_none() || refusal_in(&condition.message).is_none())
     }) {
         let error = condition.kind.ends_with("Error");
         failing |= error || &*condition.kind == "SharedResourceWarning";
@@ -56,9 +63,9 @@ pub(crate) fn examine(cx: &mut Context<'_>, app: &Arc<App>) -> bool {
     }
     failing |= deletion(cx, app, &object);
     let awaits_pvc = terminating_pvcs(cx, app);
-    failing |= sync::examine(cx, app, &object);
+    failing |= refused.unwrap_or_else(|| sync::examine(cx, app, &object));
     // self-heal prunes such a PVC again and again, although nobody else writes to it
-    failing |= awaits_pvc || drift::examine(cx, app, &object);
+    failing |= awaits_pvc || awaits_guard || drift::examine(cx, app, &object);
     // Until the comparison succeeds, the reported health says nothing about the resources.
     let compared = app.error().is_none() || app.sync != SyncStatus::Unknown;
     let (broken, outdated) = if compared {

@@ -13,6 +13,7 @@ pub(crate) mod data_source;
 mod driver_log;
 pub(crate) mod filling;
 pub(crate) mod first_consumer;
+pub(crate) mod guard;
 pub(crate) mod lvms;
 pub(crate) mod mount;
 mod multi_attach;

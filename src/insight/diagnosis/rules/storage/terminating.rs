@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{data_source, predecessor};
+use super::{data_source, guard, predecessor};
 use crate::{
     domain::{
         App, Claim, Key, Kind, Namespace, Object, ObjectRef, Pod, Time, counted, join_truncated,
@@ -23,6 +23,7 @@ use crate::{
             terminating::{
                 at_risk_in, holders, is_at_risk, is_still_wanted, terminating_namespace,
             },
+            waiting::is_exposed,
         },
     },
     inventory::Inventory,
@@ -64,7 +65,8 @@ fn is_stuck(cx: &Context<'_>, pvc: &Claim) -> bool {
     cx.is_terminating_for(&pvc.meta, DELETION_GRACE)
 }
 
-/// Reports the PVCs that lose their data with a Terminating namespace. Returns whether there are any.
+/// Reports the PVCs that lose their data with a Terminating namespace, or for which it waits. Returns whether
+/// there are any.
 pub(crate) fn of_namespace(cx: &mut Context<'_>, namespace: &Namespace) -> bool {
     let inventory = cx.inventory();
     let name = namespace.meta.name();
@@ -72,6 +74,10 @@ pub(crate) fn of_namespace(cx: &mut Context<'_>, namespace: &Namespace) -> bool 
         return false;
     };
     let pvcs = at_risk_in(inventory, name);
+    if pvcs.iter().all(|pvc| is_exposed(inventory, pvc)) && guard::examine_namespace(cx, namespace)
+    {
+        return true;
+    }
     if pvcs.iter().all(|pvc| is_stuck(cx, pvc)) {
         return false;
     }
@@ -80,15 +86,7 @@ pub(crate) fn of_namespace(cx: &mut Context<'_>, namespace: &Namespace) -> bool 
     let pvs = pvcs
         .iter()
         .filter_map(|pvc| inventory.volumes.find("", &pvc.volume));
-    let mut policies: Vec<Evidence> = pvs
-        .map(|pv| {
-            field(
-                &pv.reference(),
-                "spec.persistentVolumeReclaimPolicy",
-                &*pv.reclaim,
-            )
-        })
-        .collect();
+    let mut policies: Vec<Evidence> = pvs.map(|pv| guard::reclaim_policy(pv)).collect();
     // without its PV, it is not known that a volume is deleted
     let values = policies
         .pop()
