@@ -123,6 +123,13 @@ pub(super) async fn resolve(
         }
     }
     let inventory = &snapshot.inventory;
+    if found.is_empty() && Kind::parse(&likeliest) == Some(Kind::Claim) {
+        found = lost_pvcs(
+            inventory,
+            &typed.name,
+            typed.namespace.as_deref().or(namespace),
+        );
+    }
     let index = if found.len() > 1 {
         let runbooks = runbooks::load(&ctx.paths.runbooks());
         let input = DiagnosisInput {
@@ -168,6 +175,14 @@ pub(super) async fn resolve(
             reasons,
         }
     })
+}
+
+/// Returns the PVCs of a name whose data was lost. They have an incident even if they no longer exist.
+fn lost_pvcs(inventory: &Inventory, name: &str, namespace: Option<&str>) -> Vec<ObjectRef> {
+    let pvcs = inventory.lost_volumes().iter().map(|lost| &lost.pvc);
+    pvcs.filter(|pvc| pvc.name == name && namespace.is_none_or(|only| pvc.namespace == only))
+        .map(|pvc| Kind::Claim.at(pvc))
+        .collect()
 }
 
 /// Says how a missing PV or PVC comes back, if the journal has its volume.

@@ -1,10 +1,10 @@
 //! Stores the incidents of each cluster in a file of JSON lines. A damaged line costs only itself, and a line of
 //! another version is left as it is. The cluster's summary has a file beside it.
 
-use super::context::Ctx;
+use super::{context::Ctx, keeping::KeepingWatch};
 use crate::{
-    domain::{Kind, Time},
-    insight::incidents::life::{ClusterSummary, Episode, IncidentLog},
+    domain::Time,
+    insight::incidents::life::{ClusterSummary, Episode, IncidentLog, Look},
     inventory::Inventory,
 };
 use jiff::SignedDuration;
@@ -12,14 +12,18 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use sha2::{Digest, Sha256};
 use std::{
-    fs::{self, File},
+    fs::{self, File, TryLockError},
     io::{self, Write},
     os::unix::fs::OpenOptionsExt,
     path::{Path, PathBuf},
     sync::Arc,
+    time::{Duration, Instant},
 };
 
 const VERSION: u64 = 1;
+/// The longest wait of a subcommand for another process, which may be suspended while it holds the lock.
+const LOCK_PATIENCE: Duration = Duration::from_secs(2);
+const LOCK_POLL: Duration = Duration::from_millis(5);
 
 #[derive(Default, Serialize, Deserialize)]
 struct StoredLine {
@@ -63,26 +67,51 @@ pub(crate) fn of(ctx: &Ctx, inventory: &Inventory) -> IncidentLog {
         .0
 }
 
-/// Returns the log with what has happened since a console last looked. It stores nothing.
-pub(crate) fn caught_up(ctx: &Ctx, inventory: &Inventory, now: Time) -> IncidentLog {
-    let mut log = of(ctx, inventory);
-    if !inventory.is_dump() && inventory.has_cluster() && inventory.freshness(Kind::Pod).has_rows()
-    {
-        log.compare(inventory, start_of_night(&log, now), false, now);
-    }
-    log
-}
-
 /// Returns when the user last looked at a console, or else the time a day ago.
 pub(crate) fn start_of_night(log: &IncidentLog, now: Time) -> Time {
     log.last_look(now)
         .unwrap_or(now - SignedDuration::from_hours(24))
 }
 
-/// Tells an inventory of the volumes whose loss has not been acknowledged.
-pub(crate) fn recall_losses(ctx: &Ctx, inventory: &mut Inventory, now: Time) {
-    let lost = caught_up(ctx, inventory, now).lost_volumes();
-    inventory.set_lost_volumes(lost);
+/// Records the PVs of a live cluster, whose list began at `listed`, and tells the inventory what became
+/// of earlier ones. Returns the log. A command works without its file too.
+pub(crate) fn record_volumes(ctx: &Ctx, inventory: &mut Inventory, listed: Time) -> IncidentLog {
+    if inventory.is_dump() || inventory.identity.server.is_empty() {
+        return of(ctx, inventory);
+    }
+    let path = path(&ctx.paths.state, &inventory.identity.server);
+    let lock = lock_promptly(&path);
+    let (mut log, others, lock) = match read(&path) {
+        Ok((log, others)) => (log, others, lock),
+        Err(err) => (IncidentLog::default(), Vec::new(), Err(err)),
+    };
+    let look = Look {
+        listed,
+        now: Time::now(),
+        can_wait: false,
+    };
+    if log.misses_volume(inventory, look) {
+        // Its deletion may have been confirmed while the lists were read.
+        inventory.set_keeping(KeepingWatch::of(ctx).current);
+    }
+    let (episodes, had_summary) = (log.episodes.clone(), log.summary.is_some());
+    if log.follow_volumes(inventory, look) {
+        let stored = lock.and_then(|_held| {
+            if log.episodes != episodes {
+                write_log(&path, &log, others)?;
+            }
+            match &log.summary {
+                Some(summary) => write_summary(&path, summary, had_summary),
+                None => Ok(()),
+            }
+        });
+        if let Err(err) = stored {
+            tracing::warn!(%err, "the PVs are not recorded in the incidents' history");
+        }
+    }
+    inventory.set_lost_volumes(log.lost_volumes());
+    inventory.set_volume_past(log.volume_past(inventory));
+    log
 }
 
 /// Returns the summary of a log, if it has one that can be read, and whether that is of another version.
@@ -130,24 +159,53 @@ fn read(path: &Path) -> io::Result<(IncidentLog, Vec<String>)> {
     Ok((log, others))
 }
 
-/// Merges a log with its file while no other console does. The log gets the file's content even if writing fails,
+fn directory(path: &Path) -> &Path {
+    path.parent().unwrap_or(Path::new("."))
+}
+
+/// Opens the file that holds the lock of a log. The log itself is replaced, so it cannot.
+fn lock_file(path: &Path) -> io::Result<File> {
+    fs::create_dir_all(directory(path))?;
+    File::options()
+        .append(true)
+        .create(true)
+        .mode(0o600)
+        .open(path.with_extension("lock"))
+}
+
+fn lock_promptly(path: &Path) -> io::Result<File> {
+    let (file, deadline) = (lock_file(path)?, Instant::now() + LOCK_PATIENCE);
+    loop {
+        match file.try_lock() {
+            Ok(()) => return Ok(file),
+            Err(TryLockError::WouldBlock) if Instant::now() < deadline => {
+                std::thread::sleep(LOCK_POLL);
+            }
+            Err(err) => return Err(err.into()),
+        }
+    }
+}
+
+/// Merges a log with its file while no other process does. The log gets the file's content even if writing fails,
 /// which leaves the file as it was.
 pub(crate) fn merge(path: &Path, log: &mut IncidentLog, now: Time) -> io::Result<()> {
-    let directory = path.parent().unwrap_or(Path::new("."));
-    // The file itself is replaced, so it cannot hold the lock.
-    let lock = fs::create_dir_all(directory)
-        .and_then(|()| {
-            File::options()
-                .append(true)
-                .create(true)
-                .mode(0o600)
-                .open(path.with_extension("lock"))
-        })
-        .and_then(|file| file.lock().map(|()| file));
-    let (stored, mut lines) = read(path)?;
+    let lock = lock_file(path).and_then(|file| file.lock().map(|()| file));
+    let (stored, others) = read(path)?;
     let stored_at = stored.summary.as_ref().map(|summary| summary.at);
     log.merge(stored, now);
     let _lock = lock?;
+    // The log goes first: after a failure between the two, the next comparison finds the same again.
+    write_log(path, log, others)?;
+    // A summary from the future is that of a clock which was wrong.
+    let is_newer = |own: &&Arc<ClusterSummary>| stored_at.is_none_or(|at| at < own.at || at > now);
+    match log.summary.as_ref().filter(is_newer) {
+        Some(own) => write_summary(path, own, stored_at.is_some()),
+        None => Ok(()),
+    }
+}
+
+/// `lines` are those of other versions.
+fn write_log(path: &Path, log: &IncidentLog, mut lines: Vec<String>) -> io::Result<()> {
     let blank = || StoredLine {
         version: VERSION,
         ..StoredLine::default()
@@ -166,28 +224,23 @@ pub(crate) fn merge(path: &Path, log: &mut IncidentLog, now: Time) -> io::Result
     }]) {
         lines.push(serde_json::to_string(&line)?);
     }
-    // The log goes first: after a failure between the two, the next comparison finds the same again.
-    replace(path, directory, &lines.join("\n"))?;
-    // A summary from the future is that of a clock which was wrong.
-    let is_newer = |own: &&Arc<ClusterSummary>| stored_at.is_none_or(|at| at < own.at || at > now);
-    match log.summary.as_ref().filter(is_newer) {
-        Some(own) if stored_at.is_some() || !read_summary(path).1 => {
-            let stored = StoredSummary {
-                version: VERSION,
-                summary: ClusterSummary::clone(own),
-            };
-            replace(
-                &summary_path(path),
-                directory,
-                &serde_json::to_string(&stored)?,
-            )
-        }
-        _ => Ok(()),
-    }
+    replace(path, &lines.join("\n"))
 }
 
-fn replace(path: &Path, directory: &Path, text: &str) -> io::Result<()> {
-    let mut next = tempfile::NamedTempFile::new_in(directory)?;
+/// Leaves a summary of another version alone. One that `was_read` is of this version.
+fn write_summary(log: &Path, summary: &ClusterSummary, was_read: bool) -> io::Result<()> {
+    if !was_read && read_summary(log).1 {
+        return Ok(());
+    }
+    let stored = StoredSummary {
+        version: VERSION,
+        summary: summary.clone(),
+    };
+    replace(&summary_path(log), &serde_json::to_string(&stored)?)
+}
+
+fn replace(path: &Path, text: &str) -> io::Result<()> {
+    let mut next = tempfile::NamedTempFile::new_in(directory(path))?;
     writeln!(next, "{text}")?;
     next.as_file().sync_all()?;
     next.persist(path)?;

@@ -25,6 +25,8 @@ use crate::{
 
 /// Time between the first read of Prometheus and Alertmanager and the start of polling.
 const POLLING_DELAY: Duration = Duration::from_secs(30);
+/// The time by which a watch may be behind the list of another process.
+const WATCH_LAG: Duration = Duration::from_secs(1);
 
 /// Watches the cluster and the other backends until it is dropped, or holds a dump.
 pub(crate) struct Follower {
@@ -91,7 +93,8 @@ impl Follower {
             now,
         );
         snapshot.secrets = self.secrets.clone();
-        incident_log::recall_losses(ctx, &mut snapshot.inventory, now);
+        snapshot.history =
+            incident_log::record_volumes(ctx, &mut snapshot.inventory, Time::now() - WATCH_LAG);
         snapshot
     }
 }
@@ -104,8 +107,10 @@ async fn follow(
     publisher: watch::Sender<Option<Inventory>>,
 ) {
     let reader = reader.as_ref();
-    let inventory =
+    let listed = Time::now() - WATCH_LAG;
+    let mut inventory =
         initial_sync::receive(&mut updates, &ctx, reader, true, WaitLine::new(false)).await;
+    incident_log::record_volumes(&ctx, &mut inventory, listed);
     let mut keeping = KeepingWatch::of(&ctx);
     publisher.send_replace(Some(inventory));
     let (tx, mut polled) = mpsc::channel(16);

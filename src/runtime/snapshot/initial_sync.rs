@@ -12,7 +12,12 @@ use super::awaited::{self, Limits, SourceActivity};
 use crate::{
     domain::{Freshness, Kind, Time},
     inventory::{Inventory, SourceId, SourceState, SourceStatus, Update},
-    runtime::{context::Ctx, keeping::KeepingWatch, monitoring, wait_line::WaitLine},
+    runtime::{
+        context::Ctx,
+        keeping::{KeepingWatch, remember_guard},
+        monitoring,
+        wait_line::WaitLine,
+    },
     sources::kube::KubeReader,
 };
 
@@ -64,6 +69,7 @@ pub(super) async fn receive(
         }
     }
     record_missing(&mut inventory, ctx, limits.kubelets);
+    remember_guard(&mut inventory);
     inventory
 }
 

@@ -24,6 +24,7 @@ use super::{
 use crate::{
     domain::{Freshness, Kind, LogBook, Time},
     gitops::CacheMode,
+    insight::incidents::life::IncidentLog,
     inventory::{Inventory, NO_CLUSTER, Part, SourceId, SourceState},
     sources::{
         config_data::SecretAccess,
@@ -48,6 +49,8 @@ pub struct Snapshot {
     pub now: Time,
     /// The files of a checkout, if the dump is one. The mutex lets tasks share a snapshot.
     pub(crate) manifests: Option<Mutex<Manifests>>,
+    /// The history of incidents, with the PVs of this snapshot. Only a subcommand reads it.
+    pub(crate) history: IncidentLog,
     reader: Option<KubeReader>,
     /// The source that was started for this snapshot. It stops when it is dropped.
     _source: Option<KubeSource>,
@@ -82,7 +85,7 @@ pub(crate) async fn gather(ctx: &Ctx) -> Result<Snapshot, Exit> {
 pub(crate) async fn gather_with_hosts(ctx: &Ctx) -> Result<Snapshot, Exit> {
     match &ctx.globals.dump {
         Some(path) => from_dump(ctx, path, &SecretAccess::NamesOnly, CacheMode::Cached),
-        None => read_live(ctx, ListSource::Storage, false, true)
+        None => read_and_record(ctx, ListSource::Storage, false)
             .await
             .map_err(print_error),
     }
@@ -111,10 +114,9 @@ pub(crate) async fn gather_for_diagnosis(
     match &ctx.globals.dump {
         Some(path) => from_dump(ctx, path, secrets, CacheMode::Cached),
         None => {
-            let read = read_live(ctx, ListSource::WatchCache, true, true).await;
+            let read = read_and_record(ctx, ListSource::WatchCache, true).await;
             let mut snapshot = read.map_err(print_error)?;
             snapshot.secrets = secrets.clone();
-            incident_log::recall_losses(ctx, &mut snapshot.inventory, snapshot.now);
             Ok(snapshot)
         }
     }
@@ -180,7 +182,7 @@ pub(crate) async fn gather_promptly(ctx: &Ctx) -> Result<Snapshot, Unanswered> {
     ctx.config.proxmox.clear();
     ctx.config.probe.clear();
     (ctx.config.kube.no_metrics, ctx.config.kube.no_kubelet_stats) = (true, true);
-    let snapshot = read_live(&ctx, ListSource::Storage, false, true)
+    let snapshot = read_and_record(&ctx, ListSource::Storage, false)
         .await
         .map_err(|err| Unanswered {
             reason: err.to_string(),
@@ -198,7 +200,7 @@ pub(crate) async fn gather_promptly(ctx: &Ctx) -> Result<Snapshot, Unanswered> {
     })
 }
 
-/// Takes a snapshot of the live cluster without its alerts, and prints nothing.
+/// Takes a snapshot of the live cluster without its alerts. It prints and stores nothing.
 pub(crate) async fn live(ctx: &Ctx) -> Result<Snapshot, ConnectError> {
     read_live(ctx, ListSource::WatchCache, false, false).await
 }
@@ -209,6 +211,18 @@ pub(crate) async fn read_backends(ctx: &Ctx) -> Inventory {
     let _tasks = backends::follow(&ctx.showing(HostReads::NONE), &tx);
     drop(tx);
     initial_sync::receive(&mut rx, ctx, None, false, WaitLine::new(true)).await
+}
+
+/// Reads the live cluster for a subcommand, and adds its PVs to the history.
+async fn read_and_record(
+    ctx: &Ctx,
+    lists: ListSource,
+    with_monitoring: bool,
+) -> Result<Snapshot, ConnectError> {
+    let listed = Time::now();
+    let mut snapshot = read_live(ctx, lists, with_monitoring, true).await?;
+    snapshot.history = incident_log::record_volumes(ctx, &mut snapshot.inventory, listed);
+    Ok(snapshot)
 }
 
 async fn read_live(
@@ -252,6 +266,7 @@ impl Snapshot {
             logs,
             now,
             manifests: None,
+            history: IncidentLog::default(),
             reader,
             _source: None,
             secrets: SecretAccess::NamesOnly,

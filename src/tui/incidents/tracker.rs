@@ -271,7 +271,7 @@ fn conclude(app: &mut App) -> bool {
     !ended.is_empty()
 }
 
-/// Lets the scans know which losses are still to be acknowledged.
+/// Lets the scans know which losses are still to be acknowledged, and what else became of former volumes.
 pub(crate) fn update_losses(app: &mut App) {
     let lost = app.incidents.log.lost_volumes();
     let new = lost
@@ -283,6 +283,8 @@ pub(crate) fn update_losses(app: &mut App) {
         app.scans.expire();
     }
     app.inventory.set_lost_volumes(lost);
+    let past = app.incidents.log.volume_past(&app.inventory);
+    app.inventory.set_volume_past(past);
 }
 
 /// Returns the API server for which the log is stored, which is empty for Proxmox VE alone.

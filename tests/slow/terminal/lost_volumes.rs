@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use super::Session;
 use crate::{
-    common::pty::DELETE,
+    common::{pty::DELETE, world::World},
     support::kubevirt::{SUBRESOURCES, VMS, vm},
 };
 
@@ -23,13 +23,13 @@ fn storage(class: &str) -> Value {
     json!({"storageClassName": class, "accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}})
 }
 
+fn repair_nas(world: &World) {
+    assert!(world.lab.set_fault("csi-unreachable", false));
+}
+
 impl Session {
     pub(super) fn with_working_nas() -> Self {
-        Self::with_setup(
-            |world| assert!(world.lab.set_fault("csi-unreachable", false)),
-            "",
-            &[],
-        )
+        Self::with_setup(repair_nas, "", &[])
     }
 
     /// Runs a subcommand, confirms it, and checks whether it succeeds and what it prints.
@@ -56,7 +56,7 @@ impl Session {
         pvc["spec"]["volumeName"].as_str().unwrap().into()
     }
 
-    fn add_pvc(&self, pvc: &str, class: &str, labels: Value) -> String {
+    pub(super) fn add_pvc(&self, pvc: &str, class: &str, labels: Value) -> String {
         let path = path(pvc);
         let (collection, name) = path.rsplit_once('/').unwrap();
         self.create(
@@ -72,7 +72,7 @@ impl Session {
         });
     }
 
-    fn remove(&self, path: &str) {
+    pub(super) fn remove(&self, path: &str) {
         self.delete(path);
         self.until("it is gone", path, |found| found.is_none());
     }
@@ -96,21 +96,23 @@ impl Session {
 
 #[test]
 fn a_new_volume_is_a_warning_until_it_is_kept_and_temporary_ones_are_freed_together() {
-    let mut session = Session::with_working_nas();
+    // A console that may write would keep the new volume at once.
+    let mut session = Session::with_setup(repair_nas, "", &["--read-only"]);
     let cron = json!({"cdi.kubevirt.io/dataImportCron": "fedora"});
     let class = json!({"metadata": {"name": "lasting"}, "provisioner": "topolvm.io", "reclaimPolicy": "Retain"});
     session.create("/apis/storage.k8s.io/v1/storageclasses", class);
     session.add_pvc("vms/fedora-00000000000a", "lvms-vg1", cron.clone());
     let noted = session.add_pvc("vms/centos-00000000000b", "lasting", cron.clone());
     let clone = session.add_pvc("vms/cloned-root", "lasting", cron.clone());
-    let named = [
+    let remedies = [
         "`redbutton fix sc/truenas-nfs`",
         // no Application deploys the LVMCluster or a class, so `fix` has no place for the copy
         "LVM Storage cannot change that, so add a copy",
-        "fedora-00000000000a (it is a boot image",
     ];
-    let dialog = session.expect("volumes keep", true, &named);
-    assert!(!dialog.contains("StorageClass lasting"), "{dialog}");
+    let refused = session.expect("--context viewer volumes guard --yes", false, &remedies);
+    assert!(!refused.contains("StorageClass lasting"), "{refused}");
+    let left_alone = ["fedora-00000000000a (it is a boot image"];
+    session.expect("volumes keep", true, &left_alone);
     session.expect("volumes", true, &["a new PVC would not come back"]);
 
     session.add_pvc("homer/notes", "lvms-vg1", json!({}));
@@ -118,7 +120,11 @@ fn a_new_volume_is_a_warning_until_it_is_kept_and_temporary_ones_are_freed_toget
     session.screen.wait("▲ not kept: homer/notes");
     session.screen.resize(60, 80);
     session.screen.wait("▲ not kept: homer");
-    session.expect("doctor", false, &["▲ not kept: homer/notes", named[0]]);
+    session.expect(
+        "doctor",
+        false,
+        &["▲ not kept: homer/notes", "`redbutton volumes guard`"],
+    );
 
     let unseen = session.add_pvc("vms/fedora-00000000000c", "lasting", cron);
     for (pvc, pv) in [
@@ -132,7 +138,8 @@ fn a_new_volume_is_a_warning_until_it_is_kept_and_temporary_ones_are_freed_toget
     let dialog = session.expect("volumes free --temporary", true, &["in use for"]);
     assert!(!dialog.contains("lose the data"), "{dialog}");
     let left = [noted, unseen, clone].map(|pv| session.get(&format!("{PVS}/{pv}")).is_some());
-    assert_eq!(left, [false, false, true]);
+    // Only its name says that the unseen one was temporary.
+    assert_eq!(left, [false, true, true]);
 }
 
 #[test]
@@ -161,7 +168,7 @@ fn a_copy_with_retain_is_good_news_only_if_its_original_is_not_the_default() {
     add_with_copy("usual", true);
     let warning = [
         "▲ a new PVC that names no class would not come back",
-        "make usual-retain the default",
+        "run `redbutton volumes guard`",
     ];
     session.expect("volumes", true, &warning);
 }

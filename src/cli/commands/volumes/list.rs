@@ -16,7 +16,9 @@ use crate::{
             keeping::{
                 bound_pvc, former_temporary_use, is_kept, protection::Protection, why_left_alone,
             },
-            released::{describe_release, is_journal_only, is_reserved, journal_only},
+            released::{
+                deleted_since_saved, describe_release, is_journal_only, is_reserved, unkept_policy,
+            },
         },
     },
     inventory::{Inventory, KeepChoice},
@@ -40,7 +42,10 @@ struct Row {
     size: String,
     phase: String,
     reclaim_policy: String,
+    /// Whether the PV was read with Retain.
     kept: bool,
+    /// Whether the PV is gone, and nothing shows what became of its data.
+    vanished: bool,
     note: String,
 }
 
@@ -48,9 +53,13 @@ impl Row {
     fn of(inventory: &Inventory, pv: &Volume, now: Time) -> Self {
         let keeping = inventory.keeping();
         let is_deleted = is_journal_only(inventory, pv);
+        let unkept = unkept_policy(inventory, pv.meta.name()).filter(|_| is_deleted);
         let rebind = format!("`redbutton volumes rebind {}`", pv.meta.name());
         let note = match bound_pvc(inventory, pv).filter(|_| !is_kept(pv)) {
-            _ if is_deleted => format!("only the journal has its PV: {rebind} creates it again"),
+            _ if unkept.is_some() => "it had lost Retain, and its data was deleted".into(),
+            _ if is_deleted => format!(
+                "only the journal has its PV, and its data may be gone: {rebind} creates the PV again"
+            ),
             _ if pv.meta.deleting.is_some() && is_kept(pv) => {
                 format!("its PV is being deleted: {rebind} creates it again")
             }
@@ -62,8 +71,7 @@ impl Row {
                 None => String::new(),
             },
             None if pv.phase == "Released" || is_reserved(pv) => {
-                let purpose =
-                    former_temporary_use(inventory, pv).map(|it| format!("; it was {it}"));
+                let purpose = former_temporary_use(pv).map(|it| format!("; it was {it}"));
                 describe_release(pv, Some(now)) + &purpose.unwrap_or_default()
             }
             None => pv.message.to_string(),
@@ -77,8 +85,9 @@ impl Row {
             } else {
                 pv.phase.to_string()
             },
-            reclaim_policy: pv.reclaim.to_string(),
-            kept: is_kept(pv),
+            reclaim_policy: unkept.unwrap_or(&pv.reclaim).to_string(),
+            kept: is_kept(pv) && !is_deleted,
+            vanished: is_deleted && unkept.is_none(),
             note,
         }
     }
@@ -87,14 +96,16 @@ impl Row {
 pub(super) async fn run(args: &ListArgs, ctx: &Ctx) -> Result<Exit, Exit> {
     let snapshot = read(ctx).await?;
     let (inventory, namespace) = (&snapshot.inventory, ctx.globals.namespace.as_deref());
-    let volumes = inventory
-        .volumes
-        .iter()
-        .chain(journal_only(inventory))
-        .filter(|pv| {
-            let pvc = pv.claim.as_ref();
-            namespace.is_none_or(|wanted| pvc.is_some_and(|(key, _)| *key.namespace == *wanted))
-        });
+    // `volumes free` forgets a vanished PV, and the acknowledgement of its loss a deleted one.
+    let deleted = deleted_since_saved(inventory).filter(|pv| {
+        let name = pv.meta.name();
+        let mut losses = inventory.lost_volumes().iter();
+        unkept_policy(inventory, name).is_none() || losses.any(|lost| *name == *lost.pv)
+    });
+    let volumes = inventory.volumes.iter().chain(deleted).filter(|pv| {
+        let pvc = pv.claim.as_ref();
+        namespace.is_none_or(|wanted| pvc.is_some_and(|(key, _)| *key.namespace == *wanted))
+    });
     let mut rows: Vec<Row> = volumes
         .map(|pv| Row::of(inventory, pv, snapshot.now))
         .collect();
@@ -142,7 +153,11 @@ fn summary(inventory: &Inventory) -> String {
 fn grid(rows: Vec<Row>) -> Grid {
     let mut grid = Grid::new(&["PVC", "PV", ">SIZE", "PHASE", "KEPT", "NOTE"]);
     for row in rows {
-        let kept = if row.kept { "yes" } else { "no" };
+        let kept = match (row.kept, row.vanished) {
+            (true, _) => "yes",
+            (_, true) => "?",
+            _ => "no",
+        };
         let pvc = row.pvc.unwrap_or_default();
         grid.row([pvc, row.pv, row.size, row.phase, kept.into(), row.note]);
     }

@@ -3,7 +3,7 @@
 use serde::Serialize;
 
 use crate::{
-    domain::Time,
+    domain::{Kind, Time},
     insight::incidents::{
         Scan, SharedScan,
         life::{LineKind, MorningLine, morning},
@@ -28,8 +28,11 @@ impl Morning {
         if inventory.is_dump() || snapshot.unread_if_expected(&[]).is_some() {
             return None;
         }
-        let mut log = incident_log::caught_up(ctx, inventory, *now);
+        let mut log = snapshot.history.clone();
         let since = incident_log::start_of_night(&log, *now);
+        if inventory.has_cluster() && inventory.freshness(Kind::Pod).has_rows() {
+            log.compare_without_volumes(inventory, since, *now);
+        }
         let mut present = SharedScan {
             incidents: scan.incidents.clone(),
             ..SharedScan::default()

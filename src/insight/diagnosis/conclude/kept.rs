@@ -1,14 +1,14 @@
-//! Gives a finding about a missing, Lost or Terminating PVC the text that fits the state of its volume.
+//! Gives a finding about a missing, Lost, Terminating or guarded PVC the text that fits the state of its volume.
 
 use std::sync::Arc;
 
 use crate::{
-    domain::{Key, Volume},
+    domain::{Key, Kind, Volume},
     insight::{
         diagnosis::{
             causes,
             engine::{context::Context, findings::Finding, signal::field},
-            rules::storage::predecessor::journal_record,
+            rules::storage::{guard::reclaim_policy, predecessor::journal_record},
         },
         volumes::{
             keeping::is_kept,
@@ -19,6 +19,9 @@ use crate::{
 };
 
 pub(super) fn look_up(cx: &Context<'_>, finding: &mut Finding) {
+    if finding.runbook == causes::GUARD_REFUSED {
+        return after_refusal(cx, finding);
+    }
     let Some(name) = finding.facts.get("claim") else {
         return;
     };
@@ -70,11 +73,7 @@ pub(super) fn look_up(cx: &Context<'_>, finding: &mut Finding) {
     } else {
         finding.quote([
             field(&pv.reference(), "spec.claimRef", key.to_string()),
-            field(
-                &pv.reference(),
-                "spec.persistentVolumeReclaimPolicy",
-                &*pv.reclaim,
-            ),
+            reclaim_policy(pv),
         ]);
     }
     finding.facts.extend([
@@ -82,4 +81,25 @@ pub(super) fn look_up(cx: &Context<'_>, finding: &mut Finding) {
         ("former".into(), pv.meta.name().to_string()),
         ("history".into(), describe_release(pv, None)),
     ]);
+}
+
+/// A message that quotes the guard stays after the volume was kept.
+fn after_refusal(cx: &Context<'_>, finding: &mut Finding) {
+    let inventory = cx.inventory();
+    let app = inventory.apps.get(&finding.object.key);
+    let is_elsewhere = finding.object.kind == Kind::App.as_str()
+        && app.is_some_and(|app| !app.deploys_beside_itself());
+    let key = finding
+        .facts
+        .get("guarded")
+        .and_then(|it| it.split_once('/'));
+    let pvc = key.and_then(|(namespace, name)| inventory.claims.find(namespace, name));
+    let pv = pvc.and_then(|pvc| inventory.volumes.find("", &pvc.volume));
+    let Some(pv) = pv.filter(|_| !is_elsewhere) else {
+        return;
+    };
+    if is_kept(pv) {
+        finding.runbook = causes::GUARD_REFUSED_BEFORE_KEEPING.into();
+    }
+    finding.quote([reclaim_policy(pv)]);
 }

@@ -8,7 +8,7 @@ use crate::{
             causes, confidence,
             engine::{comparison::Comparison, context::Context, signal::field},
         },
-        volumes::terminating::is_at_risk,
+        volumes::{backup::origin::copies_before_loss, terminating::is_at_risk},
     },
 };
 
@@ -47,11 +47,17 @@ pub(crate) fn report(cx: &mut Context<'_>, pvc: &Key) -> bool {
     let former = inventory.exists(&ObjectRef::new(Kind::Volume.as_str(), "", &lost.pv));
     let record = field(&object, "the history of incidents", record);
     let values = Comparison::absent(record.clone(), &former);
-    let facts = [
-        ("pvc", &*pvc.to_string()),
-        ("former", &lost.pv),
-        ("when", &lost.when()),
-    ];
+    let (name, when) = (pvc.to_string(), lost.when());
+    let mut facts = vec![("pvc", &*name), ("former", &*lost.pv), ("when", &*when)];
+    let copies = copies_before_loss(inventory, pvc, cx.case.now).unwrap_or_default();
+    let copy = copies.first().map(|copy| match Kind::parse(&copy.kind) {
+        Some(Kind::Backup) => ("backup", copy.meta.name().to_string()),
+        Some(Kind::VolumeSnapshot) => ("snapshot", copy.meta.key.to_string()),
+        _ => ("content", copy.meta.name().to_string()),
+    });
+    if let Some((kind, copy)) = &copy {
+        facts.extend([(*kind, &**copy), ("copy", &**copy)]);
+    }
     cx.confirm(
         values,
         causes::DATA_LOST,

@@ -7,8 +7,8 @@ use super::{
     episode::{Episode, lasting, stored_text},
     follow::ECHO_SECS,
     log::IncidentLog,
-    loss::PATIENCE_SECS,
     summary::{ClusterSummary, has_failure, restarts},
+    volume_marks::Look,
 };
 use crate::{
     domain::{Conditions, Job, Kind, Node, ObjectRef, Pod, Time, join_truncated, seconds_between},
@@ -193,14 +193,37 @@ impl IncidentLog {
         can_wait: bool,
         now: Time,
     ) {
-        let stored = self
-            .summary
-            .take()
-            .filter(|summary| summary.is_of(inventory));
-        let before = stored.unwrap_or_else(|| {
-            self.first_compared = Some(now);
-            ClusterSummary::blank(since).into()
-        });
+        let look = Look {
+            listed: now,
+            now,
+            can_wait,
+        };
+        self.follow_volumes(inventory, look);
+        self.compare_without_volumes(inventory, since, now);
+    }
+
+    /// Takes the summary, unless it is that of another cluster.
+    pub(super) fn take_summary(&mut self, inventory: &Inventory, now: Time) -> ClusterSummary {
+        let stored = self.summary.take();
+        stored
+            .filter(|summary| summary.is_of(inventory))
+            .map_or_else(
+                || ClusterSummary::blank(inventory, now),
+                Arc::unwrap_or_clone,
+            )
+    }
+
+    /// Like [`Self::compare`], after [`Self::follow_volumes`].
+    pub(crate) fn compare_without_volumes(
+        &mut self,
+        inventory: &Inventory,
+        since: Time,
+        now: Time,
+    ) {
+        let mut before = self.take_summary(inventory, now);
+        if before.volumes_since.is_some() {
+            (self.first_compared, before.at) = (before.volumes_since, since);
+        }
         let pods = inventory.pods.iter().map(|pod| &**pod);
         let with_restarts = Vec::from_iter(pods.filter(|pod| restarts(pod) > 0));
         let mut restarted = with_restarts.clone();
@@ -221,10 +244,7 @@ impl IncidentLog {
         for job in jobs.filter(|job| !before.failed_jobs.contains(&job.meta.uid)) {
             self.note_failed_job(inventory, job, &before);
         }
-        let mut next = before.next(inventory, &with_restarts, now);
-        let patience = if can_wait { PATIENCE_SECS } else { 0 };
-        self.note_deletions(&mut next.volumes, inventory, patience, now);
-        self.summary = Some(next.into());
+        self.summary = Some(before.next(inventory, &with_restarts, now).into());
         self.inherit_snoozes(now);
     }
 

@@ -6,7 +6,7 @@ use super::{
     episode::{Ending, Episode, stored_text},
     follow::REBIND_SECS,
     log::IncidentLog,
-    loss::{is_deleted, key_of},
+    loss::key_of,
     recovery::{can_be_seen, is_changing, is_settled, last_change},
 };
 use crate::{
@@ -216,10 +216,7 @@ impl Judge<'_> {
                 )));
             }
             // The next comparison records the deletion.
-            Lookup::Absent if is_deleted(inventory, pv) => {
-                return Some(Verdict::waits("its PV is gone"));
-            }
-            Lookup::Absent => return rescued(format!("the journal has the kept PV {pv}")),
+            Lookup::Absent => return Some(Verdict::waits("its PV is gone")),
         };
         let owner =
             bound_pvc(inventory, volume).filter(|owner| !is_being_deleted(inventory, owner));

@@ -17,12 +17,14 @@ use crate::{
             terminating::{is_at_risk, is_being_deleted},
         },
     },
-    inventory::Inventory,
+    inventory::{Inventory, LastPvc},
     mask::Masked,
     text::fit,
 };
 
 const MAX_TEXT: usize = 300;
+/// The cause of an episode about a PV that is gone, while nothing shows what became of its data.
+pub(super) const PV_VANISHED: &str = "pv-vanished";
 const DATA_AT_RISK: [&str; 11] = [
     causes::DB_DATA_CORRUPT,
     causes::FILESYSTEM_CORRUPT,
@@ -115,6 +117,9 @@ pub(crate) struct Episode {
     /// The PVCs that have lost or are losing a kept volume, each with that PV.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(super) kept: BTreeMap<String, String>,
+    /// The PVC whose volume was deleted, as it was last seen.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) last_pvc: Option<LastPvc>,
     /// `None` while it is open, and if it has ended without evidence of how.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ending: Option<Ending>,
@@ -314,6 +319,10 @@ impl Episode {
         }
     }
 
+    pub(super) fn is_vanishing(&self) -> bool {
+        self.cause == PV_VANISHED
+    }
+
     pub(super) fn has_volumes(&self) -> bool {
         !(self.volumes.is_empty() && self.kept.is_empty())
     }
@@ -398,6 +407,10 @@ impl Episode {
 
     /// Returns the word for how it has ended.
     pub(crate) fn outcome(&self) -> &'static str {
-        self.ending.map_or("ended", Ending::as_str)
+        match self.ending {
+            Some(ending) => ending.as_str(),
+            None if self.is_vanishing() => "unknown",
+            None => "ended",
+        }
     }
 }

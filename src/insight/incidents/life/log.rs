@@ -21,7 +21,7 @@ pub(crate) struct IncidentLog {
     pub looked: Option<[Time; 2]>,
     /// The cluster as it was at the last comparison.
     pub summary: Option<Arc<ClusterSummary>>,
-    /// When a comparison had no summary to start from.
+    /// When the record of the PVs began, if a comparison had no other summary to start from.
     pub(super) first_compared: Option<Time>,
     /// What the last scan found, and has yet to last for long enough to be an episode.
     pub(super) held: Vec<Episode>,

@@ -1,45 +1,77 @@
-//! Finds the volumes whose data was deleted, and tells a loss from a removal.
-
-use std::collections::BTreeMap;
+//! Finds the PVs that are gone, and tells from their last sighting what became of their data.
 
 use super::{
     bell::Urgency,
-    episode::{Ending, Episode},
+    episode::{Ending, Episode, PV_VANISHED, stored_text},
     log::IncidentLog,
-    summary::{VolumeMark, is_live},
+    summary::is_live,
+    volume_marks::{self, DELETE, Look, VolumeMark, VolumeMarks, saved_by_name},
 };
 use crate::{
-    domain::{Key, Kind, Lookup, Text, Time, seconds_between},
-    insight::{diagnosis::causes, volumes::terminating::mounted_by},
-    inventory::{Inventory, LostVolume},
+    domain::{Claim, Key, Kind, Lookup, Time, seconds_between},
+    insight::{
+        diagnosis::causes,
+        volumes::{guard, keeping::RETAIN, released::with_same_storage, terminating::mounted_by},
+    },
+    inventory::{Inventory, LastPvc, LostVolume, SavedVolume, VolumePast},
 };
 
 /// Seconds for which a console waits for the journal, and for the PVC that a controller creates again.
-pub(super) const PATIENCE_SECS: i64 = 3;
+const PATIENCE_SECS: i64 = 3;
 
 pub(super) fn key_of(pvc: &str) -> Key {
     let (namespace, name) = pvc.split_once('/').unwrap_or(("", pvc));
     Key::new(namespace, name)
 }
 
-/// Whether a PV is known to be gone, and its storage with it.
-pub(super) fn is_deleted(inventory: &Inventory, pv: &str) -> bool {
-    is_live(inventory, Kind::Volume)
-        && inventory.volumes.find("", pv).is_none()
-        && !was_kept(inventory, pv)
+/// What became of the data of a PV that is gone.
+enum Fate {
+    Deleted,
+    /// With what was last seen.
+    Unknown(String),
+    /// Another PV has taken its place.
+    Continued,
 }
 
-fn was_kept(inventory: &Inventory, pv: &str) -> bool {
-    inventory
-        .keeping()
-        .saved
-        .iter()
-        .any(|saved| saved.name == pv)
+/// Returns `None` while a later look can tell more.
+fn fate(
+    inventory: &Inventory,
+    pv: &str,
+    mark: &VolumeMark,
+    saved: Option<&SavedVolume>,
+) -> Option<Fate> {
+    let claim = inventory.look_up(Kind::Claim, &inventory.claims, &key_of(&mark.pvc));
+    let is_unread = matches!(claim, Lookup::NotRead(_));
+    let holder = match claim {
+        Lookup::Found(pvc) if pvc.volume == pv => Some(pvc),
+        _ => None,
+    };
+    let holder = holder.filter(|pvc| mark.pvc_uid.is_empty() || pvc.meta.uid == mark.pvc_uid);
+    let manifest = saved.and_then(|saved| saved.volume.as_ref());
+    let has_successor = inventory.volumes.find("", pv).is_some()
+        || manifest.is_some_and(|it| with_same_storage(inventory, it).is_some());
+    let (policy, phase) = (&*mark.policy, &*mark.phase);
+    let unknown = |reason: String| Some(Fate::Unknown(reason));
+    match (phase, holder) {
+        _ if has_successor && (policy != DELETE || holder.is_some()) => Some(Fate::Continued),
+        ("Released", _) if policy == DELETE => Some(Fate::Deleted),
+        // The PVCs may have been read before the deletion, and the PVs after it.
+        (_, Some(pvc)) if pvc.phase != "Lost" => None,
+        (_, Some(_)) => unknown("the object was removed while its PVC still had it".into()),
+        _ if policy != DELETE => unknown(format!("it was last seen with {policy}")),
+        ("Failed" | "Available", _) => unknown(format!("it was last seen {phase}")),
+        _ if is_unread => None,
+        _ => Some(Fate::Deleted),
+    }
 }
 
-/// Returns how the data of a volume has ended, and what shows that.
-fn judge(inventory: &Inventory, mark: &VolumeMark, was_at_risk: bool) -> (Ending, &'static str) {
+fn is_given_up(inventory: &Inventory, mark: &VolumeMark) -> bool {
     let given_up = &inventory.keeping().given_up;
+    given_up.contains(&*mark.pvc_uid) || given_up.contains(&*mark.uid)
+}
+
+/// Returns how the deleted data of a volume has ended, and what shows that.
+fn judge(inventory: &Inventory, mark: &VolumeMark, was_at_risk: bool) -> (Ending, String) {
     let pvc = key_of(&mark.pvc);
     let is_namespace_gone = match inventory.look_up(
         Kind::Namespace,
@@ -51,31 +83,50 @@ fn judge(inventory: &Inventory, mark: &VolumeMark, was_at_risk: bool) -> (Ending
         Lookup::NotRead(_) => false,
     };
     let is_unread = |kind| inventory.why_not_read(kind, &pvc.namespace).is_some();
-    if given_up.contains(&*mark.pvc_uid) || given_up.contains(&*mark.uid) {
-        (Ending::Removed, "the deletion was confirmed")
-    } else if inventory.claims.get(&pvc).is_some() {
-        (Ending::Lost, "its PVC is on a new volume")
+    let is_replaced = |new: &Claim| new.meta.uid != mark.pvc_uid;
+    let reason: String = if is_given_up(inventory, mark) {
+        return (Ending::Removed, "the deletion was confirmed".into());
+    } else if mark.is_displaced {
+        return (Ending::Removed, "a rebind had displaced its volume".into());
+    } else if inventory.claims.get(&pvc).is_some_and(|it| is_replaced(it)) {
+        "its PVC is on a new volume".into()
     } else if inventory.pods_of_claim(&pvc).next().is_some()
         || !mounted_by(inventory, &pvc).is_empty()
     {
-        (Ending::Lost, "a workload still needs it")
+        "a workload still needs it".into()
     } else if is_namespace_gone {
-        (Ending::Lost, "its namespace was deleted")
+        "its namespace was deleted".into()
     } else if was_at_risk {
-        (Ending::Lost, "it was deleted while in use")
+        "it was deleted while in use".into()
+    } else if !mark.users.is_empty() {
+        format!("{} used it", mark.users.join(", "))
     } else if mark.is_managed {
-        (Ending::Lost, "Argo CD managed its PVC")
+        "Argo CD managed its PVC".into()
     } else if is_unread(Kind::Pod) || is_unread(Kind::Claim) {
-        (Ending::Lost, "what needs it was not read")
+        "what needs it was not read".into()
     } else {
-        (Ending::Removed, "no workload needs it")
+        return (Ending::Removed, "no workload needs it".into());
+    };
+    // The guard lets a PVC go only once its volume is kept, which another machine may have done.
+    if mark.phase != "Released" && !mark.is_left_alone && guard::holds(inventory) {
+        let doubt = "the guard holds, so it may have been kept first: look in the storage";
+        return (Ending::Lost, format!("{reason}; {doubt}"));
     }
+    (Ending::Lost, reason)
+}
+
+/// Whether a PV that a look should have listed is not there.
+fn is_missing(inventory: &Inventory, pv: &str, mark: &VolumeMark, look: Look) -> bool {
+    let found = inventory.volumes.find("", pv);
+    mark.gone.is_none()
+        && !mark.is_newer_than(look)
+        && found.is_none_or(|found| found.meta.uid != mark.uid)
 }
 
 impl Episode {
-    /// Whether it records that the data of a volume was deleted.
+    /// Whether it records that a PV is gone.
     pub(super) fn is_deletion(&self) -> bool {
-        self.cause == causes::DATA_LOST
+        self.cause == causes::DATA_LOST || self.is_vanishing()
     }
 
     /// Whether data was lost, and the user has yet to acknowledge that.
@@ -108,9 +159,30 @@ impl IncidentLog {
                 pv: pv.clone(),
                 seen: loss.seen,
                 gone: loss.ended.unwrap_or(loss.seen),
+                last_pvc: loss.last_pvc.clone(),
             })
         });
         volumes.collect()
+    }
+
+    /// Returns what else it knows of former volumes.
+    pub(crate) fn volume_past(&self, inventory: &Inventory) -> VolumePast {
+        let mut past = VolumePast::default();
+        let summary = self.summary.as_ref().filter(|it| it.is_of(inventory));
+        for saved in &inventory.keeping().saved {
+            let mark = summary.and_then(|summary| summary.volumes.get(&*saved.name));
+            let policy = mark.map(|mark| mark.last_policy(inventory, Some(saved)));
+            if let Some(policy) = policy.filter(|policy| *policy != RETAIN) {
+                past.unkept.insert(saved.name.clone(), policy);
+            }
+        }
+        for deletion in self.ended().filter(|episode| !episode.is_open_loss()) {
+            for pvc in deletion.volumes.keys() {
+                let latest = past.accepted.entry(key_of(pvc)).or_default();
+                *latest = deletion.ended.unwrap_or_default().max(*latest);
+            }
+        }
+        past
     }
 
     /// Acknowledges the losses of a PVC.
@@ -123,91 +195,150 @@ impl IncidentLog {
         }
     }
 
-    /// Records the deletion of each volume that has been missing for some seconds, and forgets its mark.
-    pub(super) fn note_deletions(
-        &mut self,
-        marks: &mut BTreeMap<Text, VolumeMark>,
-        inventory: &Inventory,
-        patience: i64,
-        now: Time,
-    ) {
-        if !is_live(inventory, Kind::Volume) {
-            return;
-        }
-        // A volume that is left alone has no mark, but may have an incident.
-        for episode in self.open() {
-            for (pvc, pv) in episode
-                .volumes
-                .iter()
-                .filter(|(_, pv)| is_deleted(inventory, pv))
-            {
-                marks.entry(pv.into()).or_insert_with(|| VolumeMark {
-                    pvc: pvc.clone(),
-                    seen: episode.noticed,
-                    ..VolumeMark::default()
-                });
-            }
-        }
-        marks.retain(|name, mark| {
-            if inventory
-                .volumes
-                .find("", name)
-                .is_some_and(|pv| pv.meta.uid == mark.uid)
-            {
-                mark.missed = None;
-                return true;
-            }
-            let missed = *mark.missed.get_or_insert(now);
-            let is_early = seconds_between(missed, now) < patience;
-            if !is_early && !was_kept(inventory, name) {
-                self.note_deletion(name, mark, inventory, missed);
-            }
-            is_early
-        });
+    /// Whether a look lacks a PV whose end is still to be judged.
+    pub(crate) fn misses_volume(&self, inventory: &Inventory, look: Look) -> bool {
+        let mut marks = self.summary.iter().flat_map(|summary| &summary.volumes);
+        marks.any(|(pv, mark)| is_missing(inventory, pv, mark, look))
     }
 
-    fn note_deletion(&mut self, pv: &str, mark: &VolumeMark, inventory: &Inventory, missed: Time) {
+    /// Records the PVs that exist, and the end of those that are gone. The rest of the summary stays as it
+    /// is. Returns `false`, and does nothing, unless all PVs were listed.
+    pub(crate) fn follow_volumes(&mut self, inventory: &Inventory, look: Look) -> bool {
+        if !is_live(inventory, Kind::Volume) || inventory.why_not_read(Kind::Volume, "").is_some() {
+            return false;
+        }
+        let mut summary = self.take_summary(inventory, look.listed);
+        self.mark_volumes_at_risk(&mut summary.volumes, inventory);
+        self.note_ends(&mut summary.volumes, inventory, look);
+        volume_marks::see_all(&mut summary.volumes, inventory, look);
+        self.summary = Some(summary.into());
+        true
+    }
+
+    /// Has the end of each PV judged that an open incident warns of. One that is left alone has no mark,
+    /// and the process that judged another may not have known the incident.
+    fn mark_volumes_at_risk(&self, marks: &mut VolumeMarks, inventory: &Inventory) {
+        for episode in self.open() {
+            for (pvc, pv) in &episode.volumes {
+                if inventory.volumes.find("", pv).is_none() {
+                    let mark = marks.entry(pv.into()).or_insert_with(|| VolumeMark {
+                        pvc: pvc.clone(),
+                        seen: episode.noticed,
+                        ..VolumeMark::default()
+                    });
+                    mark.gone = None;
+                }
+            }
+        }
+    }
+
+    fn note_ends(&mut self, marks: &mut VolumeMarks, inventory: &Inventory, look: Look) {
+        let manifests = saved_by_name(inventory);
+        let before = self.episodes.len();
+        for (pv, mark) in marks {
+            let missed = mark.missed.take().unwrap_or(look.now);
+            if !is_missing(inventory, pv, mark, look) {
+                continue;
+            }
+            let saved = manifests.get(&**pv).copied();
+            mark.policy = mark.last_policy(inventory, saved);
+            if let Some(last) = inventory.removed_volume(&mark.uid) {
+                mark.phase = last.phase.clone();
+            }
+            let Some(fate) = fate(inventory, pv, mark, saved) else {
+                continue;
+            };
+            if look.can_wait && seconds_between(missed, look.now) < PATIENCE_SECS {
+                mark.missed = Some(missed);
+            } else {
+                mark.seen = mark.seen.min(missed);
+                mark.gone = Some(missed);
+                self.note_end(inventory, pv, mark, fate, missed);
+            }
+        }
+        if self.episodes.len() > before {
+            self.forget_oldest(look.now);
+        }
+    }
+
+    /// Takes a volume out of the incidents that warned of its loss. Returns when the first of them began.
+    fn end_warnings(&mut self, pvc: &str, pv: &str, missed: Time) -> Option<Time> {
+        let warns = |known: &&mut Episode| {
+            known.ended.is_none() && known.volumes.get(pvc).is_some_and(|own| own == pv)
+        };
+        let starts = self.episodes.iter_mut().filter(warns).map(|warning| {
+            warning.volumes.remove(pvc);
+            if !warning.has_volumes() {
+                warning.merged = true;
+                warning.ended = Some(missed.max(warning.seen));
+            }
+            warning.began
+        });
+        starts.min()
+    }
+
+    fn note_end(
+        &mut self,
+        inventory: &Inventory,
+        pv: &str,
+        mark: &VolumeMark,
+        fate: Fate,
+        missed: Time,
+    ) {
+        let doubt = match fate {
+            // Its incidents follow a PV of the same name.
+            Fate::Continued if inventory.volumes.find("", pv).is_some() => return,
+            Fate::Continued => {
+                self.end_warnings(&mark.pvc, pv, missed);
+                return;
+            }
+            Fate::Deleted => None,
+            Fate::Unknown(reason) => Some(reason),
+        };
+        let warned = self.end_warnings(&mark.pvc, pv, missed);
+        let is_freed = doubt.is_some() && is_given_up(inventory, mark);
+        if warned.is_none() && (mark.is_left_alone || is_freed) || mark.pvc.is_empty() {
+            return;
+        }
         let pvc = key_of(&mark.pvc);
         let successor = inventory.claims.get(&pvc).filter(|new| new.volume != pv);
         let replaced = successor.and_then(|new| new.meta.created.time());
         let gone = replaced
             .filter(|at| *at > mark.seen)
             .map_or(missed, |at| at.min(missed));
-        let title = format!("the data of PVC {pvc} was deleted");
-        let mut deletion = Episode::unseen(
-            &Kind::Claim.at(&pvc),
-            causes::DATA_LOST,
-            &title,
-            [gone, mark.seen],
-        );
-        deletion.id = format!("pv/{pv}:{}", causes::DATA_LOST);
-        deletion.ended = Some(gone);
-        deletion.volumes.insert(mark.pvc.clone(), pv.into());
-        // It takes the place of the incident that warned of it.
-        let mut was_at_risk = false;
-        for warning in self
-            .episodes
-            .iter_mut()
-            .filter(|known| known.ended.is_none())
-        {
-            if warning.volumes.get(&mark.pvc).is_some_and(|own| own == pv) {
-                was_at_risk = true;
-                deletion.began = deletion.began.min(warning.began);
-                warning.volumes.remove(&mark.pvc);
-                if !warning.has_volumes() {
-                    warning.merged = true;
-                    warning.ended = Some(missed.max(warning.seen));
-                }
+        let episode = |cause, title: String| {
+            Episode::unseen(&Kind::Claim.at(&pvc), cause, &title, [gone, mark.seen])
+        };
+        let mut end = match doubt {
+            Some(reason) => Episode {
+                evidence: stored_text(&format!("{reason}, so its data may still be there")),
+                ..episode(PV_VANISHED, format!("PV {pv} of PVC {pvc} is gone"))
+            },
+            None => {
+                let (ending, reason) = judge(inventory, mark, warned.is_some());
+                let title = format!("the data of PVC {pvc} was deleted");
+                let mut deletion = episode(causes::DATA_LOST, title);
+                deletion.volumes.insert(mark.pvc.clone(), pv.into());
+                deletion.last_pvc = Some(LastPvc {
+                    uid: mark.pvc_uid.clone(),
+                    seen: mark.bound.unwrap_or(mark.seen),
+                });
+                deletion.ending = Some(ending);
+                deletion.evidence = stored_text(&reason);
+                deletion.critical = ending == Ending::Lost;
+                deletion.tracking.urgent = Some((Urgency::DataAtRisk, missed));
+                deletion
             }
-        }
-        let (ending, reason) = judge(inventory, mark, was_at_risk);
-        deletion.ending = Some(ending);
-        deletion.evidence = reason.into();
-        deletion.critical = ending == Ending::Lost;
-        deletion.tracking.urgent = Some((Urgency::DataAtRisk, missed));
-        let is_known = |known: &Episode| known.id == deletion.id && known.ended >= Some(mark.seen);
-        if !self.episodes.iter().any(is_known) {
-            self.episodes.push(deletion);
+        };
+        // Two processes may judge one end differently. With one ID, the worse account stands.
+        end.id = format!("pv/{pv}:{}", causes::DATA_LOST);
+        end.ended = Some(gone);
+        end.began = warned.map_or(gone, |began| began.min(gone));
+        let mut all = self.episodes.iter_mut();
+        match all.find(|known| known.id == end.id && known.ended >= Some(mark.seen)) {
+            Some(known) if known.is_vanishing() && end.is_open_loss() => *known = end,
+            Some(_) => {}
+            None => self.episodes.push(end),
         }
     }
 }

@@ -1,8 +1,12 @@
-//! Merges what two consoles know of one cluster, and keeps the result small.
+//! Merges what two processes know of one cluster, and keeps the result small.
+
+use std::sync::Arc;
 
 use super::{
+    bell::Urgency,
     episode::{Ending, Episode},
     log::IncidentLog,
+    volume_marks,
 };
 use crate::domain::Time;
 
@@ -46,7 +50,12 @@ impl Episode {
 impl IncidentLog {
     /// Adds what the file or another console knows, and drops the oldest.
     pub(crate) fn merge(&mut self, other: Self, now: Time) {
-        for theirs in other.episodes {
+        let compared = other.summary.as_ref().map(|summary| summary.at);
+        for mut theirs in other.episodes {
+            // A subcommand has found this loss, so no console has rung for it.
+            if theirs.is_open_loss() && compared.is_some_and(|at| theirs.ended > Some(at)) {
+                theirs.tracking.urgent = Some((Urgency::DataAtRisk, now));
+            }
             match self.position_of(&theirs) {
                 Some(at) => self.episodes[at].merge(theirs),
                 None => self.episodes.push(theirs),
@@ -63,7 +72,13 @@ impl IncidentLog {
             .into_iter()
             .flatten()
             .max_by_key(|[_, last]| *last);
-        self.summary = self.summary.take().or(other.summary);
+        match (&mut self.summary, other.summary) {
+            (Some(own), Some(theirs)) if own.is_like(&theirs) => {
+                volume_marks::merge(&mut Arc::make_mut(own).volumes, &theirs.volumes, now);
+            }
+            (Some(_), _) => {}
+            (own, theirs) => *own = theirs,
+        }
     }
 
     fn position_of(&self, theirs: &Episode) -> Option<usize> {
@@ -83,7 +98,7 @@ impl IncidentLog {
             .or_else(|| all().position(is_continued))
     }
 
-    fn forget_oldest(&mut self, now: Time) {
+    pub(super) fn forget_oldest(&mut self, now: Time) {
         let is_over = |episode: &Episode| {
             let is_snoozed = episode
                 .snooze

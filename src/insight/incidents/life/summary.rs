@@ -5,22 +5,20 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
+use super::volume_marks::VolumeMarks;
 use crate::{
     domain::{Conditions, Freshness, Job, Kind, Pod, Text, Time},
-    insight::{
-        health::reboot,
-        upgrades::node_update::CURRENT_CONFIG,
-        volumes::keeping::{BoundVolumes, is_kept},
-    },
+    insight::{health::reboot, upgrades::node_update::CURRENT_CONFIG},
     inventory::Inventory,
 };
 
 /// The number of nodes, pods, Jobs and volumes that it holds, each.
-const MAX_MARKS: usize = 5000;
+pub(super) const MAX_MARKS: usize = 5000;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct ClusterSummary {
+    /// When a console last compared all of it. It is the epoch if only the PVs were ever recorded.
     pub at: Time,
     /// The UID of the namespace `kube-system`. A cluster that was built again has another.
     pub(super) cluster: Text,
@@ -31,8 +29,10 @@ pub(crate) struct ClusterSummary {
     pub(super) failed_jobs: BTreeSet<Text>,
     /// Whether a pod or a Job that is not listed had no failure.
     pub(super) is_whole: bool,
-    /// The PVs whose data would be deleted with their PVCs, by name.
-    pub(super) volumes: BTreeMap<Text, VolumeMark>,
+    pub(super) volumes: VolumeMarks,
+    /// When the PVs were first recorded, until a console has compared the rest.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) volumes_since: Option<Time>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -42,21 +42,6 @@ pub(super) struct NodeMark {
     pub boot_id: Text,
     /// Its rendered MachineConfig.
     pub config: Text,
-}
-
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
-pub(super) struct VolumeMark {
-    pub uid: Text,
-    /// `NAMESPACE/NAME`.
-    pub pvc: String,
-    pub pvc_uid: Text,
-    /// Whether an Argo CD Application had the PVC.
-    pub is_managed: bool,
-    pub seen: Time,
-    /// Since when the PV has been missing.
-    #[serde(skip)]
-    pub missed: Option<Time>,
 }
 
 pub(super) fn is_live(inventory: &Inventory, kind: Kind) -> bool {
@@ -76,21 +61,26 @@ fn cluster_uid(inventory: &Inventory) -> Option<&Text> {
 }
 
 impl ClusterSummary {
-    /// Returns one that knows nothing but its time.
-    pub(super) fn blank(at: Time) -> Self {
+    /// Returns one that knows nothing but its cluster.
+    pub(super) fn blank(inventory: &Inventory, now: Time) -> Self {
         Self {
-            at,
+            cluster: cluster_uid(inventory).cloned().unwrap_or_default(),
+            volumes_since: Some(now),
             ..Self::default()
         }
+    }
+
+    pub(super) fn is_like(&self, other: &Self) -> bool {
+        self.cluster.is_empty() || other.cluster.is_empty() || self.cluster == other.cluster
     }
 
     pub(super) fn is_of(&self, inventory: &Inventory) -> bool {
         self.cluster.is_empty() || cluster_uid(inventory).is_none_or(|uid| *uid == self.cluster)
     }
 
-    /// Returns the summary that follows it. What cannot be read now stays as it was.
+    /// Returns the summary that follows it. The PVs, and what cannot be read now, stay as they were.
     /// `with_restarts` has all pods whose containers have ever restarted.
-    pub(super) fn next(&self, inventory: &Inventory, with_restarts: &[&Pod], now: Time) -> Self {
+    pub(super) fn next(self, inventory: &Inventory, with_restarts: &[&Pod], now: Time) -> Self {
         let pods = with_restarts.iter();
         let pods = pods.map(|pod| (pod.meta.uid.clone(), restarts(pod)));
         let restarts = BTreeMap::from_iter(pods.take(MAX_MARKS));
@@ -105,7 +95,8 @@ impl ClusterSummary {
                 && is_live(inventory, Kind::Job),
             restarts,
             failed_jobs,
-            volumes: self.next_volumes(inventory, now),
+            volumes: self.volumes,
+            volumes_since: None,
         }
     }
 
@@ -132,45 +123,5 @@ impl ClusterSummary {
             Some((name.clone(), mark))
         });
         marks.take(MAX_MARKS).collect()
-    }
-
-    /// A PV stays until it is kept, left alone, or known to be gone.
-    fn next_volumes(&self, inventory: &Inventory, now: Time) -> BTreeMap<Text, VolumeMark> {
-        let mut marks = self.volumes.clone();
-        if !is_live(inventory, Kind::Volume) {
-            return marks;
-        }
-        let bound = BoundVolumes::of(inventory);
-        for (pv, ..) in &bound.left_alone {
-            marks.remove(&pv.meta.key.name);
-        }
-        marks.retain(|name, mark| match inventory.volumes.find("", name) {
-            Some(pv) if pv.meta.uid == mark.uid => {
-                mark.seen = now;
-                !is_kept(pv)
-            }
-            _ => true,
-        });
-        for pvc in bound.exposed().take(MAX_MARKS.saturating_sub(marks.len())) {
-            let Some(pv) = inventory.volumes.find("", &pvc.volume) else {
-                continue;
-            };
-            let mark = marks
-                .entry(pvc.volume.clone())
-                .or_insert_with(|| VolumeMark {
-                    uid: pv.meta.uid.clone(),
-                    seen: now,
-                    ..VolumeMark::default()
-                });
-            if mark.uid == pv.meta.uid {
-                mark.pvc = pvc.meta.key.to_string();
-                mark.pvc_uid = pvc.meta.uid.clone();
-                mark.is_managed = mark.is_managed
-                    || !inventory
-                        .apps_managing(Kind::Claim.as_str(), &pvc.meta)
-                        .is_empty();
-            }
-        }
-        marks
     }
 }

@@ -20,6 +20,8 @@ use crate::{
 const UNSEEN_SECS: i64 = 300;
 /// The number of gaps in the watching that get a line.
 const MAX_GAPS: usize = 2;
+/// The number of vanished PVs that get a line each.
+const MAX_VANISHED: usize = 5;
 pub(crate) const NOT_WATCHED: &str = "the console was not watching";
 
 /// What a line tells, from the worst to the least.
@@ -35,7 +37,7 @@ pub(crate) enum LineKind {
     /// Something is over, and nothing shows that it works.
     Ended,
     Succeeded,
-    /// A source could not tell.
+    /// A source could not tell, or a PV is gone and its data may be.
     Unknown,
 }
 
@@ -125,6 +127,7 @@ impl Episode {
         match self.ending {
             Some(Ending::Lost) => LineKind::Lost,
             Some(Ending::Repaired | Ending::Rescued) => LineKind::Recovered,
+            None if self.is_vanishing() => LineKind::Unknown,
             None if self.ended.is_none() => LineKind::Recovering,
             Some(Ending::Removed) | None => LineKind::Ended,
         }
@@ -196,9 +199,19 @@ impl<'a> Night<'a> {
                     .any(|[_, namespace, _]| self.shows(namespace))
         };
         let told = self.episodes().filter(is_told);
-        distinct_by(told, |episode| (&episode.objects[0], &episode.cause))
-            .map(|latest| self.line_of(latest, alerts))
-            .collect()
+        let (vanished, others): (Vec<_>, Vec<_>) =
+            distinct_by(told, |episode| (&episode.objects[0], &episode.cause))
+                .partition(|episode| episode.is_vanishing());
+        let more = vanished.len().saturating_sub(MAX_VANISHED);
+        let more = (more > 0).then(|| {
+            let count = counted(more, "more PV");
+            MorningLine::unknown(format!("{count} vanished: the console's history has all"))
+        });
+        let listed = others
+            .into_iter()
+            .chain(vanished.into_iter().take(MAX_VANISHED));
+        let lines = listed.map(|latest| self.line_of(latest, alerts));
+        lines.chain(more).collect()
     }
 
     /// Returns the gaps in the watching, the latest first.
@@ -237,7 +250,9 @@ impl<'a> Night<'a> {
             }));
         }
         if self.log.first_compared > Some(self.since) {
-            texts.push("no summary was stored, so deleted volumes are unknown".into());
+            texts.push(
+                "no summary covers all of this time, so deleted volumes may be missing".into(),
+            );
         }
         texts.into_iter().map(MorningLine::unknown).collect()
     }
