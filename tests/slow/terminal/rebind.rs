@@ -10,7 +10,7 @@ const PVCS: &str = "/api/v1/namespaces/media/persistentvolumeclaims";
 const ENTRY: &str = "bring the volume back";
 
 /// Creates the kept PV `earlier`, whose PVC has been deleted, and waits until the console lists it.
-fn release(session: &mut Session, namespace: &str, name: &str, like: &Value) {
+pub(super) fn release(session: &mut Session, namespace: &str, name: &str, like: &Value) {
     let spec = json!({
         "capacity": like["resources"]["requests"], "accessModes": like["accessModes"],
         "storageClassName": like["storageClassName"], "persistentVolumeReclaimPolicy": "Retain",

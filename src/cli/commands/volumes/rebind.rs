@@ -14,8 +14,8 @@ use crate::{
     insight::volumes::{
         keeping::former_temporary_use,
         released::{
-            REBOUND, awaiting_release, describe_release, former_pvc, is_displaced,
-            just_deleted_pvc, released_volumes,
+            REBOUND, awaiting_release, deleted_since_saved, describe_release, former_pvc,
+            is_displaced, just_deleted_pvc, released_volumes, why_not_recreated,
         },
     },
     redbutton::operation::rebind::{self, Obstacle, gives_up_volume},
@@ -53,7 +53,10 @@ pub(super) async fn run(args: &RebindArgs, ctx: &Ctx) -> Result<Exit, Exit> {
         let to = args.to.get(index);
         let pv = match volume.split_once('/') {
             Some((namespace, name)) => only_volume_of(&snapshot, &Key::new(namespace, name), to)?,
-            None => ObjectRef::new(Kind::Volume.as_str(), "", volume),
+            None => {
+                check_recreation(&snapshot, |pv| *pv.meta.name() == **volume)?;
+                ObjectRef::new(Kind::Volume.as_str(), "", volume)
+            }
         };
         wanted.push((pv, to.cloned()));
     }
@@ -67,6 +70,16 @@ pub(super) async fn run(args: &RebindArgs, ctx: &Ctx) -> Result<Exit, Exit> {
         }
     };
     Err(refuse(&snapshot, &reason))
+}
+
+/// Refuses a wanted volume that the journal has, but that was no longer kept when its PV went.
+fn check_recreation(snapshot: &Snapshot, is_wanted: impl Fn(&Volume) -> bool) -> Result<(), Exit> {
+    let inventory = &snapshot.inventory;
+    let mut wanted = deleted_since_saved(inventory).filter(|pv| is_wanted(pv));
+    match wanted.find_map(|pv| why_not_recreated(inventory, pv)) {
+        Some(reason) => Err(refuse(snapshot, &reason)),
+        None => Ok(()),
+    }
 }
 
 /// Returns the volume that a PVC had, but never one that a rebind displaced. If there are several, the
@@ -101,7 +114,8 @@ fn only_volume_of(snapshot: &Snapshot, key: &Key, to: Option<&Key>) -> Result<Ob
         }
         ([pv], _) => return Ok(pv.reference()),
         ([], _) if displaced.is_empty() => {
-            others.retain(|pv| !is_displaced(pv) && former_temporary_use(inventory, pv).is_none());
+            check_recreation(snapshot, |pv| former_pvc(pv) == Some(key))?;
+            others.retain(|pv| !is_displaced(pv) && former_temporary_use(pv).is_none());
             others.truncate(MAX_OTHERS);
             let message = format!(
                 "no kept volume has lost PVC {key}: see `redbutton volumes`. If the PVC had another name, run `redbutton volumes rebind PV --to {key}`"

@@ -5,11 +5,13 @@ use std::sync::Arc;
 use super::{
     namespace::{NamespacePlan, NamespaceState},
     obstacle::{Mismatch, Obstacle, check_can_be_kept, check_pods},
+    syncs::Syncs,
+    tracking::Tracking,
 };
 use crate::{
     domain::{Claim, CompactSort, Key, Kind, Lookup, Pod, Volume},
     inventory::Inventory,
-    redbutton::operation::Inputs,
+    redbutton::{ImpactLine, operation::Inputs},
 };
 
 /// Tells CDI that a PVC already has the data of the DataVolume that it names.
@@ -55,6 +57,8 @@ pub(in crate::redbutton::operation) struct Destination {
     pub(super) replaced: Option<Occupant>,
     /// Whether a DataVolume has the name, so that CDI would import into a PVC of its own.
     pub(super) has_data_volume: bool,
+    pub(super) syncs: Syncs,
+    pub(super) tracking: Tracking,
 }
 
 impl Destination {
@@ -87,22 +91,29 @@ impl Destination {
                 || present.as_deref().is_some_and(is_of_data_volume),
             present: present.clone(),
             replaced: None,
+            syncs: Syncs::default(),
+            tracking: Tracking::of(inventory),
         };
-        let Some(present) = present else {
-            return Ok(planned);
-        };
-        if let Some(owner) = present.meta.controller().filter(|it| it.kind == "Pod") {
-            return Err(format!("PVC {key} ends with pod {}", owner.name).into());
+        if let Some(present) = present {
+            if let Some(owner) = present.meta.controller().filter(|it| it.kind == "Pod") {
+                return Err(format!("PVC {key} ends with pod {}", owner.name).into());
+            }
+            if let Some(mismatch) = volume.and_then(|volume| Mismatch::of(&planned, volume)) {
+                return Err(mismatch.steps(inventory, &present));
+            }
+            if pv.is_none_or(|pv| !planned.can_bind(&present, pv)) {
+                let occupant = Occupant::of(inventory, &present)?;
+                check_pods(inventory, &occupant)?;
+                planned.replaced = Some(occupant);
+            }
         }
-        if let Some(mismatch) = volume.and_then(|volume| Mismatch::of(&planned, volume)) {
-            return Err(mismatch.steps(inventory, &present));
-        }
-        if pv.is_none_or(|pv| !planned.can_bind(&present, pv)) {
-            let occupant = Occupant::of(inventory, &present)?;
-            check_pods(inventory, &occupant)?;
-            planned.replaced = Some(occupant);
-        }
+        planned.syncs = Syncs::plan(inventory, &planned)?;
         Ok(planned)
+    }
+
+    /// The lines about the syncs that are stopped for it.
+    pub(in crate::redbutton::operation) fn sync_impact(&self) -> Vec<ImpactLine> {
+        self.syncs.impact()
     }
 
     /// Whether a PVC with this name can take a PV as it is.

@@ -36,6 +36,9 @@ pub(super) fn impact(inputs: &Inputs<'_>, rebind: &Rebind, is_alone: bool) -> Ve
             describe_release(volume, now)
         );
         match &volume.claim {
+            _ if rebind.saved.is_some() => {
+                format!("PVC {key} is bound to {source}, which may be empty by now")
+            }
             Some((former, _)) if former != key => {
                 format!("PVC {key} gets the data of PVC {former} from {source}")
             }
@@ -43,7 +46,7 @@ pub(super) fn impact(inputs: &Inputs<'_>, rebind: &Rebind, is_alone: bool) -> Ve
             _ => format!("PVC {key} gets its data back from {source}"),
         }
     };
-    let level = if rebind.is_to_former_pvc() && is_displaced(volume) {
+    let level = if rebind.saved.is_some() || rebind.is_to_former_pvc() && is_displaced(volume) {
         Caution
     } else {
         Plain
@@ -61,7 +64,7 @@ pub(super) fn impact(inputs: &Inputs<'_>, rebind: &Rebind, is_alone: bool) -> Ve
             Caution,
             "the PV was deleted, and is created again from the journal".into(),
         );
-        add(Unknown, "whether the storage still has its data".into());
+        add(Unknown, "whether the storage still has its data: the PV may have lost Retain before it went. Check the files afterwards".into());
     }
     if rebind.lets_pv_go() {
         let text = "the PV is being deleted, which cannot be cancelled: it is let go and created again. Its data stays";
@@ -170,7 +173,9 @@ fn replacement(inventory: &Inventory, replaced: &Occupant, pv: &str) -> Vec<Impa
     {
         let name = app.meta.name();
         if pvc.meta.deleting.is_some() {
-            texts.push(format!("Argo CD app {name} does not prune the new PVC, and manages it again once it is in Git"));
+            texts.push(format!(
+                "Argo CD app {name} does not prune the new PVC, and manages it whenever Git has it"
+            ));
         }
         if displaced.is_some_and(|present| managing_app(&present.meta).is_some()) {
             texts.push(format!("if Argo CD app {name} sets the PVC's volumeName, its sync fails until you change that in Git"));

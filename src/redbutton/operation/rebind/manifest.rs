@@ -7,7 +7,7 @@ use crate::{
     domain::{Key, Volume},
     insight::volumes::released::REBOUND,
     redbutton::{
-        keep::pvc_record::{self, PRUNING_LABELS, TRACKING_ID, filtered},
+        keep::pvc_record::{self, filtered},
         operation::requests::is_deleted,
     },
 };
@@ -34,8 +34,7 @@ pub(super) fn new_pvc(rebind: &Rebind, pv: &Value, present: Option<&Value>) -> V
     }
     if let Some(meta) = present.map(|present| &present["metadata"]) {
         // Its other annotations and its data source would start an import.
-        pvc["metadata"]["labels"] =
-            filtered(&meta["labels"], |name| !PRUNING_LABELS.contains(&name)).into();
+        pvc["metadata"]["labels"] = filtered(&meta["labels"], |_| true).into();
         pvc["metadata"]["annotations"] =
             filtered(&meta["annotations"], |name| name == CONTENT_TYPE).into();
     } else if rebind.is_to_former_pvc() || rebind.holder.is_some() {
@@ -78,12 +77,10 @@ fn plain_pvc(key: &Key, volume: &Volume) -> Value {
 }
 
 /// Returns a PVC as its owner made it, but for another PV. One that was already being deleted loses the
-/// marks and the owners by which that would happen again.
+/// owners by which that would happen again.
 fn same_pvc(present: &Value, pv: &str) -> Value {
     let meta = &present["metadata"];
     let is_binding = |name: &str| BINDING_PREFIXES.iter().any(|it| name.starts_with(it));
-    let is_pruned =
-        |name: &str| is_deleted(present) && (name == TRACKING_ID || PRUNING_LABELS.contains(&name));
     let owners = meta["ownerReferences"]
         .as_array()
         .filter(|_| !is_deleted(present));
@@ -95,8 +92,8 @@ fn same_pvc(present: &Value, pv: &str) -> Value {
         "metadata": {
             "namespace": meta["namespace"],
             "name": meta["name"],
-            "labels": filtered(&meta["labels"], |name| !is_pruned(name)),
-            "annotations": filtered(&meta["annotations"], |name| !is_binding(name) && !is_pruned(name)),
+            "labels": filtered(&meta["labels"], |_| true),
+            "annotations": filtered(&meta["annotations"], |name| !is_binding(name)),
             "ownerReferences": owners.cloned().unwrap_or_default(),
         },
         "spec": spec,

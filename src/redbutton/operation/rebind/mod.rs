@@ -7,12 +7,15 @@
 mod companions;
 mod destination;
 mod dialog;
+mod hold;
 mod manifest;
 mod namespace;
 mod obstacle;
 mod procedure;
 mod removal;
+mod syncs;
 mod terminating_pv;
+mod tracking;
 mod trail;
 
 use std::sync::Arc;
@@ -31,7 +34,8 @@ use crate::{
         backup::restores::RESTORE_LABEL,
         keeping::bound_pvc,
         released::{
-            REBOUND, RESTORED_FROM, former_pvc, just_deleted_pvc, vm_of, with_same_storage,
+            REBOUND, RESTORED_FROM, former_pvc, just_deleted_pvc, vm_of, why_not_recreated,
+            with_same_storage,
         },
     },
     inventory::{Inventory, SavedVolume},
@@ -47,6 +51,7 @@ pub(super) use namespace::{NAMESPACES, NamespacePlan, NamespaceState};
 pub(crate) use obstacle::Obstacle;
 pub(super) use obstacle::check_can_be_kept;
 pub(super) use procedure::swap_in;
+pub(super) use tracking::Tracking;
 
 pub(in crate::redbutton::operation) const DEFINITION: Guided = Guided {
     spec: Spec {
@@ -140,6 +145,7 @@ fn step(inputs: &Inputs<'_>, wanted: &[(ObjectRef, Option<Key>)]) -> Result<Step
     let impact = all
         .iter()
         .flat_map(|it| dialog::impact(inputs, it, all.len() == 1));
+    let syncs = all.iter().flat_map(|it| it.to.sync_impact());
     Ok(Step {
         way: match first.is_to_former_pvc() {
             true => "under its old name".into(),
@@ -154,7 +160,7 @@ fn step(inputs: &Inputs<'_>, wanted: &[(ObjectRef, Option<Key>)]) -> Result<Step
             )
         },
         command: dialog::command(&all),
-        impact: impact.chain(warnings).collect(),
+        impact: impact.chain(syncs).chain(warnings).collect(),
         at_risk: DataAtRisk::Nothing,
         call: Call::Kubernetes(Arc::new(Rebinds(all))),
     })
@@ -235,6 +241,9 @@ fn deleted(inventory: &Inventory, saved: &SavedVolume) -> Result<Arc<Volume>, St
     }
     let volume = saved.volume.clone();
     let volume = volume.ok_or("its manifest in the journal is not that of a PV")?;
+    if let Some(reason) = why_not_recreated(inventory, &volume) {
+        return Err(reason);
+    }
     match with_same_storage(inventory, &volume) {
         Some(other) => Err(format!("PV {} has its storage now", other.meta.name())),
         None => Ok(volume),

@@ -1,6 +1,6 @@
 //! The requests of a rebind. Each leaves a state from which a new rebind can go on.
 
-use std::time::Duration;
+use std::{collections::BTreeSet, time::Duration};
 
 use futures::future::BoxFuture;
 use serde_json::{Value, json};
@@ -190,17 +190,14 @@ pub(in crate::redbutton::operation) async fn swap_in(
 }
 
 impl Destination {
-    /// Tries the deletions of a swap in a dry run, before a copy is made for it.
+    /// Tries the writes of a swap in a dry run, before a copy is made for it.
     pub(in crate::redbutton::operation) async fn dry_run(
         &self,
         session: &Session<'_>,
     ) -> Result<(), DryRun> {
-        Ok(remove(
-            session,
-            &Vec::from_iter(&self.replaced),
-            &mut Trail::default(),
-        )
-        .await?)
+        let trail = &mut Trail::default();
+        self.hold_syncs(session, trail).await?;
+        Ok(remove(session, &Vec::from_iter(&self.replaced), trail).await?)
     }
 }
 
@@ -219,6 +216,9 @@ async fn execute(
                 return Err(Halt::ReleasedUnkept(rebind.pv().into()));
             }
         }
+    }
+    for rebind in rebinds {
+        rebind.to.hold_syncs(session, trail).await?;
     }
     let mut present = Vec::new();
     for rebind in rebinds {
@@ -246,6 +246,12 @@ async fn execute(
     }
     let replaced = Vec::from_iter(all.iter().flat_map(|it| it.replaced));
     remove(session, &replaced, trail).await?;
+    for occupant in replaced {
+        occupant.wait_until_gone(session).await?;
+    }
+    for rebind in rebinds {
+        rebind.to.let_syncs_end(session).await;
+    }
     let mut states = Vec::new();
     for live in &all {
         if live.binds_at_once() {
@@ -253,6 +259,13 @@ async fn execute(
         }
         states.push(live.bind(session, trail).await?);
     }
+    let (mut corrections, mut resumptions) = (BTreeSet::new(), BTreeSet::new());
+    for rebind in rebinds {
+        let (correct, resume) = rebind.to.finish_hold(session, trail).await?;
+        corrections.extend(correct);
+        resumptions.extend(resume);
+    }
+    states.extend(corrections.into_iter().chain(resumptions));
     Ok(states.join(". "))
 }
 
@@ -310,24 +323,29 @@ impl Live<'_> {
     }
 
     async fn create_pvc(&self, session: &Session<'_>) -> Result<(), RequestError> {
-        let pvc = manifest::new_pvc(self.rebind, &self.pv, self.pvc.as_ref());
-        let collection = core(&self.rebind.to.pvc.namespace, "persistentvolumeclaims");
+        let to = &self.rebind.to;
+        let mut pvc = manifest::new_pvc(self.rebind, &self.pv, self.pvc.as_ref());
+        // Otherwise it may not be in Git, and would be pruned.
+        let stays_tracked = self.pvc.as_ref().is_some_and(|it| !is_deleted(it))
+            && !to.has_data_volume
+            && !to.syncs.gives_up_pvc;
+        if !stays_tracked {
+            to.tracking.remove_from(session, &mut pvc).await;
+        }
+        let collection = core(&to.pvc.namespace, "persistentvolumeclaims");
         or_done(409, session.create(&collection, pvc).await)
     }
 
-    /// Creates the PVC once its name is free, and waits until it has the volume.
+    /// Creates the PVC, and waits until it has the volume.
     async fn bind(&self, session: &Session<'_>, trail: &mut Trail) -> Result<String, Halt> {
         let (rebind, title) = (self.rebind, format!("PVC {}", self.rebind.to.pvc));
-        if let Some(replaced) = self.replaced {
-            replaced.wait_until_gone(session).await?;
-            if replaced.pvc.volume == rebind.pv()
-                && rebind.to.has_data_volume
-                && rebind.saved.is_none()
-            {
-                rebind
-                    .wait_for_phase(session, &["Released", "Available"])
-                    .await?;
-            }
+        if self.replaced.is_some_and(|it| it.pvc.volume == rebind.pv())
+            && rebind.to.has_data_volume
+            && rebind.saved.is_none()
+        {
+            rebind
+                .wait_for_phase(session, &["Released", "Available"])
+                .await?;
         }
         if self.replaced.is_some() || self.pvc.is_none() {
             trail
@@ -375,6 +393,7 @@ impl Rebind {
     async fn check(&self, session: &Session<'_>) -> Result<(), Halt> {
         let live = self.read(session).await?;
         let trail = &mut Trail::default();
+        self.to.hold_syncs(session, trail).await?;
         live.prepare(session, trail).await?;
         live.reserve(session, trail).await?;
         let occupants = Vec::from_iter(self.holder.iter().chain(live.replaced));

@@ -13,7 +13,7 @@ use crate::{
         Kind,
         json::{items, name, text_at},
     },
-    insight::volumes::backup::restores::RESTORE_LABEL,
+    insight::volumes::{backup::restores::RESTORE_LABEL, guard::refusal::Refusal},
     redbutton::{
         exec::{
             kube::session::{RequestError, Session},
@@ -37,6 +37,13 @@ async fn delete(session: &Session<'_>, path: &str, uid: &str) -> Result<(), Requ
         Err(RequestError::Rejected {
             code: 404 | 409, ..
         }) => Ok(()),
+        // a dry run has not really kept the volume
+        Err(RequestError::Rejected { message, .. })
+            if session.journal().is_none()
+                && matches!(Refusal::find(&message), Some(Refusal::Pvc(_))) =>
+        {
+            Ok(())
+        }
         result => result.map(drop),
     }
 }

@@ -18,6 +18,10 @@ pub(super) enum Halt {
     Gone(String),
     #[error("PV {0} was released before it was kept, so its provisioner may be deleting its data")]
     ReleasedUnkept(String),
+    #[error(
+        "a sync of Argo CD app {app} could undo this, and cannot be stopped: {source}. Switch its auto-sync off and terminate its sync first"
+    )]
+    NotHeld { app: String, source: RequestError },
     /// A wait did not reach its goal.
     #[error("{}", Outcome::from(.0.clone()).describe())]
     Wait(WaitResult),
@@ -45,9 +49,11 @@ impl From<WaitResult> for Halt {
 impl From<Halt> for DryRun {
     fn from(halt: Halt) -> Self {
         match halt {
-            Halt::Changed(_) | Halt::Gone(_) | Halt::ReleasedUnkept(_) | Halt::Wait(_) => {
-                Self::Refused(halt.to_string())
-            }
+            Halt::Changed(_)
+            | Halt::Gone(_)
+            | Halt::ReleasedUnkept(_)
+            | Halt::NotHeld { .. }
+            | Halt::Wait(_) => Self::Refused(halt.to_string()),
             Halt::Request(err) => err.into(),
             Halt::Keep(err) => err.into(),
         }
@@ -57,7 +63,7 @@ impl From<Halt> for DryRun {
 impl From<Halt> for WaitResult {
     fn from(halt: Halt) -> Self {
         match halt {
-            Halt::Changed(_) | Halt::Gone(_) | Halt::ReleasedUnkept(_) => {
+            Halt::Changed(_) | Halt::Gone(_) | Halt::ReleasedUnkept(_) | Halt::NotHeld { .. } => {
                 Self::Failed(halt.to_string())
             }
             Halt::Wait(result) => result,
