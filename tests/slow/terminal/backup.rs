@@ -213,6 +213,46 @@ fn a_snapshot_that_would_go_with_its_namespace_is_not_offered() {
     screen.wait("lose the data of uptime-kuma");
 }
 
+/// Opens a lab in which Argo CD does not undo a change to Velero.
+fn with_unmanaged_velero() -> Session {
+    let session = Session::open("");
+    let app = "/apis/argoproj.io/v1alpha1/namespaces/openshift-gitops/applications/oadp";
+    session.patch(app, &json!({"spec": {"syncPolicy": {"automated": null}}}));
+    session
+}
+
+#[test]
+fn without_veleros_server_no_file_backup_is_offered() {
+    let mut session = with_unmanaged_velero();
+    let server = "/apis/apps/v1/namespaces/openshift-adp/deployments/velero";
+    session.patch(server, &json!({"spec": {"replicas": 0}}));
+    let screen = &mut session.screen;
+    screen.row("deploy", "velero");
+    screen.wait("0/0");
+    screen.row("pvc", "uptime-kuma-data");
+    screen.choose("back up now");
+    shows(screen, "no Velero Backup: Velero is not running");
+}
+
+#[test]
+fn without_a_node_agent_no_file_backup_is_offered_or_recommended() {
+    let mut session = with_unmanaged_velero();
+    session.delete("/apis/apps/v1/namespaces/openshift-adp/daemonsets/node-agent");
+    let screen = &mut session.screen;
+    screen.break_glass("a test");
+    screen.row("pvc", "uptime-kuma-data");
+    screen.choose("back up now");
+    shows(screen, "no Velero Backup: Velero's node agent");
+    shows(screen, "spec.configuration.nodeAgent.enable");
+    screen.close("no Velero Backup");
+
+    // a snapshot would go with the namespace, so no way is left
+    screen.row("projects", "uptime-kuma");
+    screen.send(DELETE);
+    screen.wait("ctrl-k to keep");
+    assert!(!screen.text().contains("ctrl-n"), "{}", screen.text());
+}
+
 #[test]
 fn the_dialog_says_why_no_way_is_possible() {
     let mut session = Session::open("");

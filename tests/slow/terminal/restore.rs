@@ -25,7 +25,11 @@ fn backed_up() -> Session {
     let app = "/apis/argoproj.io/v1alpha1/namespaces/openshift-gitops/applications/uptime-kuma";
     session.patch(app, &json!({"spec": {"syncPolicy": {"automated": null}}}));
     let tracking = json!({"argocd.argoproj.io/tracking-id": "uptime-kuma:/PersistentVolumeClaim:uptime-kuma/uptime-kuma-data"});
-    session.patch(PVC, &json!({"metadata": {"annotations": tracking}}));
+    let labels = json!({"example.com/app": "uptime-kuma"});
+    session.patch(
+        PVC,
+        &json!({"metadata": {"annotations": tracking, "labels": labels}}),
+    );
     let spec = json!({"includedNamespaces": ["uptime-kuma"], "defaultVolumesToFsBackup": true, "storageLocation": "default"});
     let backup = json!({"apiVersion": "velero.io/v1", "kind": "Backup", "metadata": {"name": "kuma"}, "spec": spec});
     session.create(&format!("{VELERO}/backups"), backup);
@@ -58,8 +62,9 @@ fn restores(session: &Session) -> Vec<Value> {
 }
 
 #[test]
-fn a_copy_beside_the_original_has_no_controller_and_no_tracking() {
+fn a_copy_beside_the_original_runs_no_application_and_has_no_tracking() {
     let mut session = backed_up();
+    session.track_by_label("example.com/app");
     let before = session.get(PVC);
     let screen = &mut session.screen;
     screen.row("pvc", "uptime-kuma-data");
@@ -72,16 +77,22 @@ fn a_copy_beside_the_original_has_no_controller_and_no_tracking() {
         screen.send("\r");
     }
     let dialog = unwrapped(&screen.read_dialog());
-    for part in [
-        "The pods of uptime-kuma run a second time",
-        "later writes are not in it",
-    ] {
+    for part in ["No application starts", "later writes are not in it"] {
         assert!(dialog.contains(part), "{dialog}");
     }
     screen.proceed();
     screen.wait_tray("is Completed: 1 PVC restored");
     let into = "namespaces/uptime-kuma-restored";
-    assert_eq!(session.list(&format!("/api/v1/{into}/pods")).len(), 1);
+    let pods = session.list(&format!("/api/v1/{into}/pods"));
+    let [pod] = pods.as_slice() else {
+        panic!("{pods:#?}");
+    };
+    let [idle] = pod["spec"]["containers"].as_array().unwrap().as_slice() else {
+        panic!("{pod:#}");
+    };
+    assert_eq!(idle["command"], json!(["sleep"]));
+    assert_eq!(idle["volumeMounts"][0]["mountPath"], "/restores/data");
+    assert_eq!(pod["spec"]["initContainers"], json!([]));
     assert!(
         session
             .list(&format!("/apis/apps/v1/{into}/deployments"))
@@ -89,6 +100,7 @@ fn a_copy_beside_the_original_has_no_controller_and_no_tracking() {
     );
     assert_eq!(session.get(PVC), before);
     let copy = session.get(&PVC.replace("namespaces/uptime-kuma", into));
+    assert!(copy.as_ref().unwrap()["metadata"]["labels"]["example.com/app"].is_null());
     let is_tracked = |pvc: Option<Value>| {
         pvc.unwrap()["metadata"]["annotations"]["argocd.argoproj.io/tracking-id"].is_string()
     };
@@ -111,6 +123,24 @@ fn a_pvc_in_use_gets_the_copy_and_its_volume_is_kept() {
         &format!("{KUMA}-restoring"),
         |found| found.is_none(),
     );
+}
+
+#[test]
+fn the_guard_lets_a_restore_replace_a_volume_that_is_not_kept_yet() {
+    let (mut session, pvc) = (backed_up(), "uptime-kuma/uptime-kuma-data");
+    let damaged = session.volume_of(pvc, "");
+    // an open console would keep it at once
+    session.screen = session.command(&["--version"]);
+    session.expect("volumes guard --yes", true, &[]);
+    let given_up = json!({
+        "metadata": {"annotations": {"redbutton.io/free": damaged}},
+        "spec": {"persistentVolumeReclaimPolicy": "Delete"},
+    });
+    session.patch(&format!("/api/v1/persistentvolumes/{damaged}"), &given_up);
+    let output = session.expect("volumes restore --backup kuma", true, &["is kept first"]);
+    assert!(!output.contains("is left"), "{output}");
+    session.volume_of(pvc, &damaged);
+    session.until_released(&damaged);
 }
 
 #[test]

@@ -9,9 +9,19 @@ use crate::{
         volume_operation::{check_answered, check_journal, inputs, read},
     },
     domain::{Key, Kind, ObjectRef, Text, is_dns_label},
-    insight::volumes::backup::{self, copies::CONTENT},
+    insight::volumes::backup::{
+        self,
+        copies::{CONTENT, Copies},
+        origin::copies_before_loss,
+    },
     inventory::Inventory,
-    redbutton::operation::restore::{self, Placement, RestoreOptions},
+    redbutton::{
+        Rules,
+        operation::{
+            Inputs, Offers,
+            restore::{self, Placement, RestoreOptions},
+        },
+    },
     runtime::{context::Ctx, exit::Exit, print::complain},
     text::clean,
 };
@@ -21,7 +31,7 @@ use crate::{
 #[command(group = ArgGroup::new("subject").required(true).multiple(true))]
 #[command(group = ArgGroup::new("copy"))]
 pub(super) struct RestoreArgs {
-    /// The PVC, lost or not. Unless a copy is named, the newest of its data is used
+    /// The PVC, lost or not. Unless a copy is named, the newest of its data is used: after a loss, from before it
     #[arg(value_name = "NAMESPACE/PVC", value_parser = parse_key, group = "subject")]
     pvc: Option<Key>,
     /// Restore from this VolumeSnapshot
@@ -69,6 +79,43 @@ impl RestoreArgs {
     }
 }
 
+/// Plans the restore. After a loss, a later copy is used only if it is named: it lacks the lost data.
+fn offers(
+    inputs: &Inputs<'_>,
+    object: &ObjectRef,
+    options: &RestoreOptions,
+    rules: &Rules,
+) -> Offers {
+    let (inventory, pvc) = (inputs.inventory, &object.key);
+    let earlier = match options.copy {
+        None => copies_before_loss(inventory, pvc, inputs.now),
+        Some(_) => None,
+    };
+    let has_copies = |_: &Vec<_>| !Copies::of(inventory).of_pvc(pvc).is_empty();
+    let Some(earlier) = earlier.filter(has_copies) else {
+        return restore::offers(inputs, object, options, rules);
+    };
+    let mut all = Offers::default();
+    for copy in earlier {
+        let options = RestoreOptions {
+            copy: Some(copy.reference()),
+            ..options.clone()
+        };
+        let offers = restore::offers(inputs, object, &options, rules);
+        all.obstacles.extend(offers.obstacles);
+        if !offers.plans.is_empty() {
+            all.plans = offers.plans;
+            return all;
+        }
+    }
+    if all.obstacles.is_empty() {
+        all.obstacles.push(format!(
+            "there is no copy from before PVC {pvc} lost its volume. To use a later one, name it with --backup or --snapshot"
+        ));
+    }
+    all
+}
+
 pub(super) async fn run(args: &RestoreArgs, ctx: &Ctx) -> Result<Exit, Exit> {
     let rules = ctx.rules()?;
     let snapshot = read(ctx).await?;
@@ -92,7 +139,7 @@ pub(super) async fn run(args: &RestoreArgs, ctx: &Ctx) -> Result<Exit, Exit> {
     let object = pvc.or_else(|| options.copy.clone()).ok_or(Exit::Usage)?;
     check_journal(&snapshot)?;
     let inputs = inputs(ctx, &snapshot);
-    let mut offers = restore::offers(&inputs, &object, &options, &rules);
+    let mut offers = offers(&inputs, &object, &options, &rules);
     if offers.plans.is_empty() {
         check_answered(&snapshot)?;
     }

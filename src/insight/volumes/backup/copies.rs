@@ -135,6 +135,15 @@ impl<'a> Copies<'a> {
             .collect()
     }
 
+    /// The UID that a PVC had when a Backup copied it, if the Backup's records say so.
+    pub(super) fn pvc_uid_in(&self, backup: &Custom, pvc: &Key) -> Option<&'a str> {
+        let name =
+            (backup.kind == Kind::Backup.as_str()).then(|| label_value(backup.meta.name()))?;
+        let records = self.records.at(pvc).iter();
+        let mut own = records.filter(|(of, _)| of.as_ref() == Some(&name));
+        own.find_map(|(_, record)| record.pvc_uid())
+    }
+
     /// The namespaces from which a Backup holds volumes, or may hold them.
     pub(crate) fn namespaces_in(&self, backup: &Custom) -> Vec<Text> {
         let volumes = self.volumes_in(backup).into_iter();

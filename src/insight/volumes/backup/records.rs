@@ -127,7 +127,7 @@ impl<'a> Record<'a> {
         }
     }
 
-    fn pvc_uid(self) -> Option<&'a str> {
+    pub(super) fn pvc_uid(self) -> Option<&'a str> {
         let label = self.object.meta.labels.get("velero.io/pvc-uid");
         label
             .map(|uid| &**uid)

@@ -12,7 +12,7 @@ use super::{
 };
 use crate::{
     domain::{
-        Backend, Claim, Custom, EnvFrom, EnvValue, Freshness, Kind, ObjectRef, Pod, PodSpec,
+        Backend, Claim, Custom, EnvFrom, EnvValue, Freshness, Key, Kind, ObjectRef, Pod, PodSpec,
         ProjectedSource, Text, VolumeSource,
     },
     inventory::Inventory,
@@ -20,6 +20,7 @@ use crate::{
 
 pub(super) const SNAPSHOT_CLASS: &str = "VolumeSnapshotClass";
 const DEFAULT_CLASS: &str = "snapshot.storage.kubernetes.io/is-default-class";
+const NODE_AGENT: &str = "node-agent";
 
 /// The reason why a PVC cannot be backed up in one way.
 #[derive(Debug, thiserror::Error)]
@@ -44,6 +45,12 @@ pub(crate) enum NoWay {
     NotRetained(Text),
     #[error("no BackupStorageLocation is Available and writable")]
     NoLocation,
+    #[error("Velero is not running: Deployment {0} has no ready pod")]
+    VeleroDown(Key),
+    #[error(
+        "Velero's node agent, which copies the files, is not running on node {0}. OADP starts it with spec.configuration.nodeAgent.enable, and the Helm chart with deployNodeAgent"
+    )]
+    NoNodeAgent(Text),
     #[error("a new one {0}")]
     Skipped(String),
     #[error("a new one {0}")]
@@ -69,6 +76,8 @@ pub(crate) struct FileBackup<'a> {
     /// The pod through which the files are copied.
     pub pod: String,
     pub spec: Value,
+    /// Why it is not known whether Velero's node agent runs beside that pod.
+    pub unread_agent: Option<Text>,
     /// Why it holds the whole namespace, and not only the pod and its workload.
     pub whole_namespace: Option<String>,
     /// The other PVCs whose files it copies.
@@ -154,10 +163,12 @@ pub(crate) fn file_backup<'a>(
         Method::Snapshot => return Err(NoWay::Skipped("would not copy its files".into())),
     };
     let found = inventory.pods.find(pvc.meta.namespace(), &pod);
+    let found = found.ok_or(NoWay::Unread("its pod"))?;
+    let unread_agent = check_can_run(inventory, location.meta.namespace(), found)?;
     let selectors = if is_namespace_deleted {
         Err("it is being deleted".into())
     } else {
-        selectors_for(inventory, found.ok_or(NoWay::Unread("its pod"))?)
+        selectors_for(inventory, found)
     };
     if let Ok(selectors) = &selectors {
         spec["orLabelSelectors"] = json!(selectors);
@@ -172,9 +183,33 @@ pub(crate) fn file_backup<'a>(
         location,
         pod,
         spec,
+        unread_agent,
         whole_namespace: selectors.err(),
         others,
     })
+}
+
+/// Refuses a pod whose files the Velero in this namespace cannot copy now. Returns the reason if its pods
+/// were not read.
+fn check_can_run(inventory: &Inventory, velero: &str, pod: &Pod) -> Result<Option<Text>, NoWay> {
+    let server = inventory.deployments.find(velero, "velero");
+    if let Some(server) = server.filter(|server| server.ready == 0) {
+        return Err(NoWay::VeleroDown(server.meta.key.clone()));
+    }
+    let mut agents = inventory.pods.in_namespace(velero);
+    if agents.any(|it| it.node == pod.node && is_node_agent(it)) {
+        return Ok(None);
+    }
+    let unread = inventory.why_not_read(Kind::Pod, velero).map(Some);
+    unread.ok_or_else(|| NoWay::NoNodeAgent(pod.node.clone().unwrap_or_default()))
+}
+
+/// Whether a pod is a working node agent. Their DaemonSet has a fixed name, with a suffix for Windows.
+fn is_node_agent(pod: &Pod) -> bool {
+    let owner = pod.meta.controller();
+    let is_agent = pod.meta.labels.is("role", NODE_AGENT)
+        || owner.is_some_and(|it| it.kind == "DaemonSet" && it.name.starts_with(NODE_AGENT));
+    is_agent && pod.is_ready() && pod.meta.deleting.is_none()
 }
 
 fn method_of(inventory: &Inventory, spec: &Value, pvc: &Claim) -> Method {

@@ -196,12 +196,12 @@ fn velero(inputs: &Inputs<'_>, pvc: &Claim) -> Result<Step, NoWay> {
             "Velero deletes the Backup after its default TTL, usually 30 days",
         ),
         ImpactLine::new(ImpactLevel::Plain, NOT_QUIESCED),
-        ImpactLine::new(
-            ImpactLevel::Unknown,
-            "Velero's node agent, which copies the files, was not checked",
-        )
-        .in_details(),
     ];
+    impact.extend(backup.unread_agent.iter().map(|reason| {
+        let text =
+            format!("Velero's node agent, which copies the files, was not checked ({reason})");
+        ImpactLine::new(ImpactLevel::Unknown, text)
+    }));
     if !is_namespace_deleted(inputs, pvc) && !backup.others.is_empty() {
         let others = backup.others.iter();
         let others: Vec<String> = others

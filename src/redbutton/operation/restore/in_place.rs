@@ -30,6 +30,7 @@ impl Request<'_> {
     ) -> Result<Destination, String> {
         let destination = Destination::plan(self.inputs, pvc, None)?;
         impact.extend(destination.impact(self.inventory(), ""));
+        impact.extend(destination.sync_impact());
         impact.extend(self.kept_volume_lines(pvc));
         // a snapshot has one volume
         if self.copy.kind != Kind::Backup.as_str() {

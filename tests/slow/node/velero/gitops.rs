@@ -172,16 +172,54 @@ fn rescue_mounted_pvcs(git: &GitOps<'_>) {
     assert_whole();
 }
 
+/// A push gives a mounted PVC Force and Replace, so a sync deletes it and waits for it to go.
+fn rescue_from_a_forced_replacement(git: &GitOps<'_>) {
+    let stage = git.stage;
+    git.write_app("forge");
+    git.push();
+    let written = stage.fill("forge", "data");
+    assert_eq!(git.checksum("forge"), written.checksum);
+    let mut pvc = stage.pvc("data");
+    pvc["metadata"]["annotations"] =
+        json!({"argocd.argoproj.io/sync-options": "Force=true,Replace=true"});
+    git.write("forge/pvc.yaml", &pvc);
+    git.push();
+    stage.run(
+        "kubectl wait -n forge pvc/data --for=jsonpath={.metadata.deletionTimestamp} --timeout=3m",
+    );
+
+    let output = User(stage).shell(&["volumes", "rebind", "forge/data"]);
+    assert!(output.contains("remove Force and Replace"), "{output}");
+    let app = stage.get("argocd", "application/forge");
+    let is_paused = app["spec"]["syncPolicy"]["automated"]["enabled"] == false;
+    assert!(is_paused && app["operation"].is_null(), "{app:#}");
+    let rebound = stage.get("forge", "pvc/data")["metadata"]["uid"].take();
+
+    // The steps that the outcome names do not delete it either.
+    git.write("forge/pvc.yaml", &stage.pvc("data"));
+    git.write(
+        "forge/note.yaml",
+        &json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "note"}}),
+    );
+    git.push();
+    let head = git.repo.git(&["rev-parse", "HEAD"]);
+    stage.run(&format!("kubectl wait -n argocd application/forge --for=jsonpath={{.status.sync.revision}}={} --timeout=3m", head.trim()));
+    stage.run(r#"kubectl patch -n argocd application/forge --type=merge -p {"spec":{"syncPolicy":{"automated":{"enabled":true}}}}"#);
+    assert_eq!(git.checksum("forge"), written.checksum);
+    let meta = stage.get("forge", "pvc/data")["metadata"].take();
+    assert!(
+        meta["uid"] == rebound && meta["deletionTimestamp"].is_null(),
+        "{meta:#}"
+    );
+}
+
 fn patch_the_class(git: &GitOps<'_>) {
     let (class, checkout) = (format!("sc/{}", git.stage.name), git.repo.checkout());
-    User(git.stage).shell(&[
-        "fix",
-        &class,
-        "--write",
-        "--repo",
-        checkout.to_str().unwrap(),
-    ]);
+    let fix =
+        |flag| User(git.stage).shell(&["fix", &class, flag, "--repo", checkout.to_str().unwrap()]);
+    fix("--write");
     git.push();
+    fix("--push");
     git.until_synced("root");
     assert_eq!(git.stage.get("default", &class)["reclaimPolicy"], "Retain");
 }
@@ -364,6 +402,7 @@ fn the_same_bytes_come_back_after_a_prune_a_second_rebind_a_rename_and_damage() 
         let git = &GitOps::new(&stage);
         runtime.block_on(argocd.create_application(git.application("root")));
         git.until_synced("root");
+        rescue_from_a_forced_replacement(git);
         take_back_a_setting(git);
         rescue_mounted_pvcs(git);
         patch_the_class(git);

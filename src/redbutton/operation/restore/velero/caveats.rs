@@ -1,6 +1,6 @@
 //! What a Backup lacks, and what may keep Velero from restoring it.
 
-use super::{MAX_NAMES, Part};
+use super::{MAX_NAMES, Part, VeleroRestore};
 use crate::{
     domain::{Claim, Kind, Text, VolumeSource, join_truncated},
     insight::volumes::{
@@ -11,9 +11,9 @@ use crate::{
 };
 
 impl Part<'_> {
-    /// The present PVCs whose twin in another namespace is not provisioned. Velero points it to the
-    /// same PV if that is retained and its data is not in the Backup.
-    pub(super) fn pvcs_without_new_volume(&self) -> Vec<Text> {
+    /// The line about the copied or wanted PVCs whose twin in another namespace is not provisioned. Velero
+    /// points it to the same PV if that is retained and its data is not in the Backup.
+    pub(super) fn without_volume(&self, wanted: &[Text], into: &str) -> Option<ImpactLine> {
         let inventory = self.request.inventory();
         let is_unprovided = |pvc: &Claim| {
             let class = inventory
@@ -22,14 +22,25 @@ impl Part<'_> {
             let is_static = class.is_none_or(|class| class.provisioner == NO_PROVISIONER);
             let pv = inventory.volumes.find("", &pvc.volume);
             let is_retained = pv.is_some_and(|pv| pv.reclaim == "Retain");
-            let may_be_copied = self.pvcs().any(|name| name == pvc.meta.name())
-                || has_unrecorded_snapshots(self.request.copy);
-            is_static || is_retained && !may_be_copied
+            let is_copied = self.pvcs().any(|name| name == pvc.meta.name());
+            let may_be_copied = is_copied || has_unrecorded_snapshots(self.request.copy);
+            (is_copied || wanted.contains(pvc.meta.name()))
+                && (is_static || is_retained && !may_be_copied)
         };
         let pvcs = inventory.claims.in_namespace(&self.namespace);
-        pvcs.filter(|pvc| is_unprovided(pvc))
-            .map(|pvc| pvc.meta.name().clone())
-            .collect()
+        let pvcs: Vec<&Text> = pvcs
+            .filter(|pvc| is_unprovided(pvc))
+            .map(|pvc| pvc.meta.name())
+            .collect();
+        let names = join_truncated(&pvcs, MAX_NAMES);
+        let text = format!(
+            "PVC {names} may get no volume in {into}, because its PV was made by hand or is retained and not copied. A pod that uses it then keeps this and later Restores waiting"
+        );
+        (!pvcs.is_empty()).then(|| {
+            ImpactLine::new(ImpactLevel::Caution, text).with_brief(format!(
+                "PVC {names} may get no volume there, and then keeps this and later restores waiting"
+            ))
+        })
     }
 
     /// Judges the copied volumes that are no PVCs. Such a volume is the same wherever its pod runs.
@@ -59,9 +70,9 @@ impl Part<'_> {
     }
 
     /// The lines about what the Backup holds, and what may keep Velero from restoring it.
-    pub(super) fn backup_lines(&self, restores_all: bool) -> Vec<ImpactLine> {
+    pub(super) fn backup_lines(&self, restore: &VeleroRestore) -> Vec<ImpactLine> {
         let (request, backup) = (self.request, self.request.copy);
-        let inventory = request.inventory();
+        let (inventory, restores_all) = (request.inventory(), restore.swaps.is_empty());
         let mut lines = vec![request.copy_line()];
 
         let pvcs: Vec<&Text> = self.pvcs().collect();
@@ -91,7 +102,7 @@ impl Part<'_> {
             }
         }
         let selectors = ["spec.labelSelector", "spec.orLabelSelectors"];
-        if restores_all
+        if restore.new_namespace.is_none()
             && selectors
                 .iter()
                 .any(|path| backup.at(path).is_some_and(|it| !it.is_null()))
@@ -126,17 +137,4 @@ impl Part<'_> {
         }
         lines
     }
-}
-
-pub(super) fn without_volume(pvcs: &[Text], into: &str) -> Option<ImpactLine> {
-    let text = format!(
-        "PVC {} may get no volume in {into}, because its PV was made by hand or is retained and not copied. A pod that uses it then keeps this and later Restores waiting",
-        join_truncated(pvcs, MAX_NAMES)
-    );
-    (!pvcs.is_empty()).then(|| {
-        ImpactLine::new(ImpactLevel::Caution, text).with_brief(format!(
-            "PVC {} may get no volume there, and then keeps this and later restores waiting",
-            join_truncated(pvcs, MAX_NAMES)
-        ))
-    })
 }

@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 
 use super::{Placement, Request, follow::ShownCopy, in_place::SELECTED_NODE, unused_name};
 use crate::{
-    domain::{Key, Text, WorkloadKind, join_truncated, json::name},
+    domain::{Key, Text, WorkloadKind, join_truncated},
     insight::volumes::backup::{
         THROUGH_VM_POD,
         copies::{CopiedVolume, has_unrecorded_snapshots},
@@ -30,11 +30,11 @@ use crate::{
     },
     text::shell_word,
 };
-use caveats::without_volume;
+use modifiers::Idle;
 use new_namespace::NewNamespace;
 use run::VeleroRestore;
 
-/// What is restored beside the original: the volumes, but no controller, Service or Ingress.
+/// What is restored in a new namespace: the volumes, but no controller, Service or Ingress.
 const VOLUMES: [&str; 4] = [
     "persistentvolumeclaims",
     "persistentvolumes",
@@ -42,7 +42,7 @@ const VOLUMES: [&str; 4] = [
     "volumesnapshotcontents.snapshot.storage.k8s.io",
 ];
 /// What a file system backup needs as well.
-const PODS: [&str; 4] = ["pods", "configmaps", "secrets", "serviceaccounts"];
+const PODS: [&str; 2] = ["pods", "serviceaccounts"];
 const MAX_NAMES: usize = 6;
 
 /// The part of a Backup that belongs to one namespace.
@@ -256,22 +256,8 @@ impl Part<'_> {
             ImpactLine::new(ImpactLevel::Caution, effect),
             ImpactLine::new(ImpactLevel::Plain, means).with_brief("no other object comes back"),
         ];
-        let mut unprovided = self.pvcs_without_new_volume();
-        unprovided.retain(|name| self.pvcs().chain(wanted).any(|copied| copied == name));
-        impact.extend(without_volume(&unprovided, &into));
-
-        let mut rules = modifiers::only_files(&self.volumes, wanted);
-        let all: BTreeSet<&Text> = self.pvcs().chain(wanted).collect();
-        rules.extend(all.into_iter().map(|name| self.fit_pvc(name)));
-        let mut resources = VOLUMES.to_vec();
-        if self.file_copies().next().is_some() {
-            resources.extend(["pods", "serviceaccounts"]);
-        }
-        let mut restore = self.restore_into(&into, &resources, rules);
-        restore.pvcs = wanted.iter().cloned().collect();
-        restore
-            .file_copies
-            .retain(|(_, pvc)| pvc.as_ref().is_some_and(|pvc| wanted.contains(pvc)));
+        impact.extend(self.without_volume(wanted, &into));
+        let mut restore = self.restore_into(&into, wanted, Idle::Waits);
         for name in wanted {
             let copy = Key::new(&into, name);
             request.check_unreserved(&copy)?;
@@ -329,19 +315,17 @@ impl Part<'_> {
             ImpactLine::new(ImpactLevel::Plain, effect)
                 .with_brief(format!("it copies the PVCs into the new namespace {into}")),
         ];
-        let mut resources = VOLUMES.to_vec();
-        impact.push(if self.file_copies().next().is_some() {
-            resources.extend(PODS);
-            let text = format!(
-                "the pods of {namespace} run a second time, with the same Secrets, and may write to the same databases and shares: Velero restores files only through them. Delete them once it has ended. No controller, Service or Ingress is restored"
-            );
-            ImpactLine::new(ImpactLevel::Caution, text).with_brief(format!("the pods of {namespace} run a second time, and may write to live databases and shares. Delete these copies afterwards"))
-        } else {
-            ImpactLine::new(ImpactLevel::Plain, "no workload is restored, so nothing runs twice")
-        });
-        impact.extend(without_volume(&self.pvcs_without_new_volume(), &into));
-        self.check_pod_volumes(&mut impact)?;
-        let restore = self.restore_into(&into, &resources, Vec::new());
+        let all: BTreeSet<Text> = self.pvcs().cloned().chain(self.wanted_pvcs()).collect();
+        let all = Vec::from_iter(all);
+        let restore = self.restore_into(&into, &all, Idle::Sleeps);
+        let pods = match restore.file_copies.is_empty() {
+            true => "no application starts, and no pod is restored",
+            false => {
+                "no application starts: idle pods mount the copies, so that you can look at the files"
+            }
+        };
+        impact.push(ImpactLine::new(ImpactLevel::Plain, pods));
+        impact.extend(self.without_volume(&all, &into));
         Ok(self.step(
             format!("namespace {namespace} beside the original"),
             restore,
@@ -370,12 +354,24 @@ impl Part<'_> {
         }
     }
 
-    fn restore_into(&self, into: &Text, resources: &[&str], rules: Vec<Value>) -> VeleroRestore {
+    /// The restore of the data of these PVCs in a new namespace, where no application runs.
+    fn restore_into(&self, into: &Text, wanted: &[Text], idle: Idle) -> VeleroRestore {
+        let mut rules = modifiers::only_files(&self.volumes, wanted, idle);
+        let all: BTreeSet<&Text> = self.pvcs().chain(wanted).collect();
+        rules.extend(all.into_iter().map(|name| self.fit_pvc(name)));
+        let mut resources = VOLUMES.to_vec();
+        if self.file_copies().next().is_some() {
+            resources.extend(PODS);
+        }
         let (mut restore, new) = (self.restore(), NewNamespace::plan(self, into, rules));
+        restore.pvcs = wanted.iter().cloned().collect();
+        restore
+            .file_copies
+            .retain(|(_, pvc)| pvc.as_ref().is_some_and(|pvc| wanted.contains(pvc)));
         let spec = &mut restore.restore["spec"];
         spec["namespaceMapping"] = json!({self.namespace.as_str(): into});
         spec["includedResources"] = json!(resources);
-        spec["resourceModifier"] = json!({"kind": "configmap", "name": name(&new.modifiers)});
+        spec["resourceModifier"] = json!({"kind": "configmap", "name": new.modifiers.name});
         VeleroRestore {
             into: into.clone(),
             new_namespace: Some(new),
@@ -383,29 +379,26 @@ impl Part<'_> {
         }
     }
 
-    /// The requests of a swap would fill several screens, so it is given as a subcommand.
+    /// The requests for a new namespace would fill several screens, so it is given as a subcommand.
     fn command(&self, restore: &VeleroRestore) -> String {
         let request = self.request;
-        if !restore.swaps.is_empty() {
-            let subject = match &request.pvc {
-                Some(pvc) => pvc.to_string(),
-                None => format!("--namespace={}", self.namespace),
-            };
-            let (subject, backup) = (shell_word(&subject), shell_word(request.copy.meta.name()));
-            return format!("redbutton volumes restore {subject} --backup {backup}");
+        if restore.new_namespace.is_none() {
+            return create_command(request.inputs.tool(), &restore.restore);
         }
-        let new = restore.new_namespace.iter();
-        let objects = new
-            .flat_map(|new| [&new.namespace, &new.modifiers])
-            .chain([&restore.restore]);
-        let commands: Vec<_> = objects
-            .map(|it| create_command(request.inputs.tool(), it))
-            .collect();
-        commands.join(" && ")
+        let subject = match &request.pvc {
+            Some(pvc) => pvc.to_string(),
+            None => format!("--namespace={}", self.namespace),
+        };
+        let (subject, backup) = (shell_word(&subject), shell_word(request.copy.meta.name()));
+        let command = format!("redbutton volumes restore {subject} --backup {backup}");
+        match restore.swaps.is_empty() {
+            true => format!("{command} --as {}", shell_word(&restore.into)),
+            false => command,
+        }
     }
 
     fn step(&self, way: String, restore: VeleroRestore, mut impact: Vec<ImpactLine>) -> Step {
-        impact.splice(1..1, self.backup_lines(restore.swaps.is_empty()));
+        impact.splice(1..1, self.backup_lines(&restore));
         Step {
             way,
             target: self.request.target.clone(),

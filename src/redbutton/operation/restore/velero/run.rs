@@ -8,10 +8,14 @@ use std::{collections::BTreeSet, time::Duration};
 use futures::future::BoxFuture;
 use serde_json::Value;
 
-use super::new_namespace::{self, NewNamespace};
+use super::{
+    MAX_NAMES,
+    modifiers::{MOUNTS, NO_SCHEDULER},
+    new_namespace::{self, NewNamespace},
+};
 use crate::{
     domain::{
-        Key, Text, bytes, counted,
+        Key, Text, bytes, counted, join_truncated,
         json::{name, text_at},
     },
     insight::volumes::backup::restores::{RESTORE_LABEL, TransferState},
@@ -40,6 +44,8 @@ use crate::{
 
 /// The longest wait for the restored pods, once the Restore is Completed.
 const READY_TIMEOUT: Duration = Duration::from_secs(600);
+/// The same for idle pods, which only have an image to pull.
+const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
 
 #[derive(Debug)]
 pub(super) struct VeleroRestore {
@@ -222,15 +228,22 @@ impl VeleroRestore {
             }
         }
         let is_new = |pvc: &&Value| pvc["metadata"]["labels"][RESTORE_LABEL] == restore;
-        let is_wanted = |pvc: &&Value| self.swaps.is_empty() || self.pvcs.contains(name(pvc));
+        let has_data = |pvc: &Value| {
+            self.recorded.contains(name(pvc))
+                || pvc["spec"]["dataSource"]["kind"] == "VolumeSnapshot"
+        };
+        // in a new namespace, no pod asks for the other PVCs
+        let is_wanted = |pvc: &&Value| {
+            self.new_namespace.is_none()
+                || self.pvcs.contains(name(pvc))
+                || self.swaps.is_empty() && has_data(pvc)
+        };
         let restored: Vec<&Value> = pvcs.iter().filter(is_new).filter(is_wanted).collect();
         if restored.is_empty() {
             return Err(WaitResult::Failed("it created no PVC".into()));
         }
         for pvc in &restored {
-            let has_data = self.recorded.contains(name(pvc))
-                || pvc["spec"]["dataSource"]["kind"] == "VolumeSnapshot";
-            if !has_data && !self.swaps.is_empty() {
+            if !has_data(pvc) && !self.swaps.is_empty() {
                 return Err(WaitResult::Failed(format!(
                     "nothing shows that PVC {} was restored with its data",
                     name(pvc)
@@ -279,13 +292,10 @@ impl VeleroRestore {
         };
         let namespace = new.create(session).await?;
         if self.swaps.is_empty() {
-            let (_, done) = self.restore_volumes(session).await?;
-            return Ok(match self.file_copies.is_empty() {
-                true => done,
-                false => with_sentence(
-                    &done,
-                    "Its pods run beside the originals until you delete them",
-                ),
+            let (restore, done) = self.restore_volumes(session).await?;
+            return Ok(match self.describe_idle_pods(session, &restore).await {
+                Some(pods) => with_sentence(&done, &pods),
+                None => done,
             });
         }
         let left = format!("Namespace {} is left", self.into);
@@ -301,6 +311,47 @@ impl VeleroRestore {
             Ok(()) => done,
             Err(err) => with_sentence(&done, &format!("{left}: {err}")),
         })
+    }
+
+    /// Says where the files are. The copies are whole even if an image cannot sleep.
+    async fn describe_idle_pods(&self, session: &Session<'_>, restore: &str) -> Option<String> {
+        let pods: BTreeSet<&Text> = self.pods_with_pvcs().into_iter().collect();
+        if pods.is_empty() {
+            return None;
+        }
+        let read = || self.pods_progress(session, restore);
+        Some(
+            match session.wait_for("its idle", IDLE_TIMEOUT, read).await {
+                Ok(_) => format!(
+                    "The files are in {MOUNTS} of the idle pod {}",
+                    join_truncated(&Vec::from_iter(pods), MAX_NAMES)
+                ),
+                Err(
+                    WaitResult::Reached(state)
+                    | WaitResult::Blocked(state)
+                    | WaitResult::Stopped(state)
+                    | WaitResult::Unknown(state)
+                    | WaitResult::Failed(state),
+                ) => format!("Mount the PVCs in a pod of your own: {state}"),
+            },
+        )
+    }
+
+    /// Deletes the restored pods that have no files of a PVC. They have never started.
+    async fn delete_unneeded_pods(
+        &self,
+        session: &Session<'_>,
+        restore: &str,
+    ) -> Result<(), RequestError> {
+        let collection = core(&self.into, "pods");
+        for pod in created_by(session, &collection, restore).await? {
+            if pod["spec"]["schedulerName"] == NO_SCHEDULER {
+                let path = format!("{collection}/{}", name(&pod));
+                let uid = text_at(&pod, "/metadata/uid");
+                session.delete(&path, uid).await?;
+            }
+        }
+        Ok(())
     }
 
     fn not_swapped(&self, result: WaitResult) -> WaitResult {
@@ -332,6 +383,12 @@ impl VeleroRestore {
             let advice = format!("See `redbutton diagnose restore/{namespace}/{restore}`");
             reworded(result, |message| with_sentence(message, &advice))
         })?;
+        if self.new_namespace.is_some() && self.swaps.is_empty() {
+            let deleted = self.delete_unneeded_pods(session, restore).await;
+            deleted.map_err(|err| {
+                WaitResult::Unknown(format!("{ended}, but its Pending pods are left: {err}"))
+            })?;
+        }
         let checked = self.check_volumes(session, restore).await;
         let count =
             checked.map_err(|it| reworded(it, |message| format!("{ended}, but {message}")))?;
