@@ -117,9 +117,30 @@ pub(crate) fn vm_of<'a>(inventory: &'a Inventory, pvc: &Key) -> Option<&'a Arc<V
     })
 }
 
-/// Returns the kept volumes whose PV was deleted, so that only the journal has them. Each is as it would
-/// be if it were Released. Whether the storage still has its data is not known.
+/// Returns the volumes that were kept when last seen and whose PV was deleted, so that only the journal
+/// has them. Each is as it would be if it were Released. Whether the storage still has its data is not known.
 pub(crate) fn journal_only(inventory: &Inventory) -> impl Iterator<Item = &Arc<Volume>> {
+    deleted_since_saved(inventory).filter(|pv| unkept_policy(inventory, pv.meta.name()).is_none())
+}
+
+/// Returns the last reclaim policy of a PV that has lost Retain since the journal saved it.
+pub(crate) fn unkept_policy<'a>(inventory: &'a Inventory, pv: &str) -> Option<&'a Text> {
+    inventory.volume_past().unkept.get(pv)
+}
+
+/// Returns why a deleted PV must not be created again from the journal, if it must not.
+pub(crate) fn why_not_recreated(inventory: &Inventory, pv: &Volume) -> Option<String> {
+    let name = pv.meta.name();
+    let policy = unkept_policy(inventory, name)?;
+    let way = former_pvc(pv).map(|pvc| format!(". Run `redbutton volumes restore {pvc}`"));
+    Some(format!(
+        "PV {name} was last seen with the reclaim policy {policy} and is gone, so creating it again may give an empty volume{}",
+        way.unwrap_or_default()
+    ))
+}
+
+/// Like [`journal_only`], with the volumes that were no longer kept.
+pub(crate) fn deleted_since_saved(inventory: &Inventory) -> impl Iterator<Item = &Arc<Volume>> {
     let saved = inventory.keeping().saved.iter();
     saved
         .filter_map(|saved| saved.volume.as_ref())
@@ -127,7 +148,7 @@ pub(crate) fn journal_only(inventory: &Inventory) -> impl Iterator<Item = &Arc<V
             let found = inventory.look_up(Kind::Volume, &inventory.volumes, &pv.meta.key);
             found.is_absent()
                 && with_same_storage(inventory, pv).is_none()
-                && former_temporary_use(inventory, pv).is_none()
+                && former_temporary_use(pv).is_none()
         })
 }
 

@@ -51,7 +51,7 @@ fn temporary(inventory: &Inventory, namespace: Option<&str>) -> Vec<ObjectRef> {
     released_volumes(inventory)
         .into_iter()
         .filter(|pv| former_pvc(pv).is_some_and(|pvc| is_wanted(&pvc.namespace)))
-        .filter(|pv| former_temporary_use(inventory, pv).is_some())
+        .filter(|pv| former_temporary_use(pv).is_some())
         .map(|pv| pv.reference())
         .collect()
 }

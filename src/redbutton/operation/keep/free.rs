@@ -12,6 +12,7 @@ use crate::{
         backup::BackupStatus,
         keeping::{PROVISIONED_BY, former_backup, former_temporary_use, is_kept, managing_app},
         released::{describe_release, journal_only},
+        shared_data::sharing_data,
     },
     redbutton::{
         DataAtRisk, DryRun, ImpactLevel, ImpactLine, Refusal, Target, Tier,
@@ -19,7 +20,7 @@ use crate::{
             kube::session::{RequestError, Session},
             wait::Progress,
         },
-        keep::{after_failed_patch, forget, volume_path},
+        keep::{after_failed_patch, forget, give_up_patch, volume_path},
         model::{outcome::WaitResult, stakes::Stakes, target::target},
         operation::{
             guided::Guided,
@@ -81,14 +82,24 @@ fn step(inputs: &Inputs<'_>, object: &ObjectRef) -> Result<Step, String> {
             "Argo CD app {app} manages it: change its reclaim policy in Git"
         ));
     }
+    if let Some(other) = sharing_data(inventory, pv) {
+        let pvc = other.claim.as_ref().map(|(key, _)| format!(" (PVC {key})"));
+        return Err(format!(
+            "PV {}{} has the same data, which would be deleted too. To leave the data, delete only the PV object {}",
+            other.meta.name(),
+            pvc.unwrap_or_default(),
+            pv.meta.name()
+        ));
+    }
     let (impact, at_risk) = impact(inputs, pv);
     let target = target(found);
     Ok(Step {
         way: "reclaim policy Delete".into(),
         command: format!(
-            r#"{} patch pv {} -p '{{"spec":{{"persistentVolumeReclaimPolicy":"Delete"}}}}'"#,
+            "{} patch pv {} -p {}",
             inputs.tool(),
-            shell_word(pv.meta.name())
+            shell_word(pv.meta.name()),
+            shell_word(&give_up_patch(pv.meta.name()).to_string())
         ),
         impact,
         at_risk,
@@ -109,7 +120,7 @@ fn impact(inputs: &Inputs<'_>, pv: &Volume) -> (Vec<ImpactLine>, DataAtRisk) {
     let mut lines = vec![ImpactLine::new(ImpactLevel::Loss, text).with_brief(format!(
         "the data that {pvc} had is deleted for good: up to {size}, {history}"
     ))];
-    let (is_safe, verdict) = match former_temporary_use(inputs.inventory, pv) {
+    let (is_safe, verdict) = match former_temporary_use(pv) {
         Some(purpose) => (true, format!("needs no backup: it was {purpose}")),
         None => match former_backup(inputs.inventory, pv, inputs.profile, inputs.now) {
             backup if backup.status == BackupStatus::Proven => {
@@ -190,10 +201,9 @@ impl Free {
 
     /// The version is a precondition, because the PV may have been given to a PVC since it was shown.
     async fn set_delete(&self, session: &Session<'_>) -> Result<Value, RequestError> {
-        let patch = json!({
-            "metadata": {"uid": self.pv.uid, "resourceVersion": self.pv.version},
-            "spec": {"persistentVolumeReclaimPolicy": "Delete"},
-        });
+        let mut patch = give_up_patch(&self.pv.object.key.name);
+        patch["metadata"]["uid"] = json!(self.pv.uid);
+        patch["metadata"]["resourceVersion"] = json!(self.pv.version);
         session.patch(&self.path(), patch).await
     }
 
