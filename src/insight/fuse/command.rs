@@ -66,10 +66,24 @@ impl MountCommand {
         arguments.any(|word| matches!(word.strip_prefix(flag), Some("" | "=true")))
     }
 
+    /// The value of an option.
+    pub(crate) fn value(&self, option: &str) -> Option<&str> {
+        let mut arguments = self.arguments.iter().enumerate().rev();
+        arguments.find_map(|(at, word)| match word.strip_prefix(option)? {
+            "" => self.arguments.get(at + 1).map(String::as_str),
+            rest => rest.strip_prefix('='),
+        })
+    }
+
+    /// Whether a variable with an unknown value may add an option of rclone.
+    pub(crate) fn has_variables(&self) -> bool {
+        self.arguments.iter().any(|word| word.starts_with('$'))
+    }
+
     /// Whether a variable with an unknown value, or a list of FUSE options, may add an option.
     pub(crate) fn has_unknown_options(&self) -> bool {
         let mut arguments = self.arguments.iter();
-        arguments.any(|word| word.starts_with('$') || word == "-o" || word.starts_with("--option"))
+        self.has_variables() || arguments.any(|word| word == "-o" || word.starts_with("--option"))
     }
 }
 

@@ -1,10 +1,9 @@
 //! The FUSE mounts that the containers of a pod make, as far as its spec shows them.
 
 mod command;
+mod stop;
 
 use std::path::{Path, PathBuf};
-
-use serde_json::{Value, json};
 
 use crate::{
     domain::{Container, EnvValue, Mount, PodSpec, Text, VolumeSource},
@@ -12,6 +11,7 @@ use crate::{
 };
 
 pub(crate) use command::MountCommand;
+pub(crate) use stop::StopHook;
 
 /// The propagation that passes a container's mounts on.
 pub(crate) const SENDS: &str = "Bidirectional";
@@ -136,11 +136,6 @@ pub(crate) fn detaches(script: &str) -> bool {
 /// Returns a script that detaches a mount, if there is one.
 pub(crate) fn detach_script(directory: &str) -> String {
     format!("umount -l {} 2>/dev/null || true", shell_word(directory))
-}
-
-/// Returns a lifecycle handler that detaches a mount.
-pub(crate) fn detach_hook(directory: &str) -> Value {
-    json!({"exec": {"command": ["/bin/sh", "-c", detach_script(directory)]}})
 }
 
 fn source<'a>(spec: &'a PodSpec, mount: &Mount) -> Option<&'a VolumeSource> {

@@ -9,7 +9,7 @@ use super::{
     SecretOptions, Site, Syntax, duplicates,
     layout::NamespaceIn,
     limit_range,
-    media::Media,
+    media::{CACHE, Media},
     resources,
     secrets::Secrets,
     storage::{Disk, Usage},
@@ -43,6 +43,8 @@ const DEFAULT_PORT: i32 = 8080;
 const MEDIA_UID: u32 = 1000;
 /// The size of a media application's configuration volume.
 const MEDIA_STORAGE: &str = "5Gi";
+/// The size of the volume in which its written files wait for their upload.
+const UPLOAD_CACHE: &str = "50Gi";
 
 /// Options for an application.
 #[derive(Clone, Debug, Default)]
@@ -146,6 +148,10 @@ fn base(
             .resolve(site, (namespace, name), &mut notes)?,
     };
     let volume = options.volume(site, (namespace, name), media.as_ref(), &mut notes)?;
+    let uploads = match media.as_ref().is_some_and(Media::uploads) {
+        true => Some(options.upload_cache(site, (namespace, name), &mut notes)?),
+        false => None,
+    };
     let secrets = options
         .secrets
         .resolve(site, (namespace, name), sidecars > 0, &mut notes)?;
@@ -176,6 +182,7 @@ fn base(
         "scc": scc.filter(|_| site.is_openshift()),
         "env": options.variables()?,
         "volume": volume,
+        "uploads": uploads,
         "ingress": ingress,
         "media": media,
         "secret_keys": options.secrets.keys,
@@ -199,7 +206,7 @@ fn base(
     Ok((scaffold, secrets))
 }
 
-/// The application's own PVC.
+/// A PVC of the application's own.
 #[derive(serde::Serialize)]
 struct Volume<'a> {
     name: String,
@@ -289,6 +296,38 @@ impl AppOptions {
                 notes,
             )?,
         }))
+    }
+
+    /// Returns the PVC with rclone's cache, from which the next pod finishes an interrupted upload.
+    fn upload_cache(
+        &self,
+        site: Site<'_>,
+        (namespace, name): (&str, &str),
+        notes: &mut Vec<String>,
+    ) -> Result<Volume<'static>, ScaffoldError> {
+        if self.replicas > 1 {
+            return Err(ScaffoldError::Invalid {
+                origin: "--replicas",
+                expected: "1: replicas cannot share rclone's cache of a --writable remote",
+            });
+        }
+        let size = self.media.upload_cache.as_deref().unwrap_or(UPLOAD_CACHE);
+        let size = Syntax::Bytes.check("--upload-cache", size)?;
+        let usage = Usage::OnePod {
+            image: &self.image,
+            write_heavy: self.write_heavy,
+        };
+        // The notes on the first PVC's class hold for this one too.
+        let class = self.storage_class.as_deref();
+        let disk = Disk::choose(site, namespace, usage, size, class, &mut Vec::new())?;
+        notes.push(format!(
+            "Written files wait for their upload in PVC {name}-uploads ({size}), which must hold the largest of them. --upload-cache sets its size."
+        ));
+        Ok(Volume {
+            name: format!("{name}-uploads"),
+            mount: CACHE,
+            disk,
+        })
     }
 
     /// Returns the environment variables for the ConfigMap.

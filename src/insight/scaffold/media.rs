@@ -9,12 +9,14 @@ use super::{
     neighbours::{Usual, origin},
     resources,
 };
-use crate::insight::{advise, capacity::Footprint};
+use crate::insight::{advise, capacity::Footprint, fuse::StopHook};
 
 /// The prefix of a sidecar's name, before the name of its rclone remote.
 const PREFIX: &str = "rclone-";
 /// Where the sidecars mount if neither the checkout nor the profile says.
 const DEFAULT_MOUNT: &str = "/mnt/media";
+/// Where a writable sidecar mounts the PVC with its cache.
+pub(super) const CACHE: &str = "/var/cache/rclone";
 /// The remotes whose usual directory is not their name.
 const DIRECTORIES: [(&str, &str); 2] = [("zurg", "__all__"), ("torbox", "torrents")];
 
@@ -25,6 +27,10 @@ pub(crate) struct MediaOptions {
     pub enabled: bool,
     /// rclone remotes in addition to those of the neighbours or the profile.
     pub remotes: Vec<String>,
+    /// The remotes that the application may write to. The others are mounted read-only.
+    pub writable: Vec<String>,
+    /// The size of the PVC in which written files wait for their upload.
+    pub upload_cache: Option<String>,
     pub rclone_image: Option<String>,
 }
 
@@ -33,6 +39,8 @@ pub(crate) struct MediaOptions {
 pub(super) struct Media<'a> {
     mount: &'a str,
     pub sidecars: Vec<Sidecar>,
+    /// The pod's grace period, if a sidecar uploads.
+    grace_seconds: Option<i64>,
     image: Option<&'a str>,
     resources: Value,
     nodes: Vec<String>,
@@ -45,6 +53,30 @@ pub(super) struct Sidecar {
     remote: String,
     folder: String,
     directory: String,
+    /// The directory of its cache, unless it is read-only.
+    cache: Option<String>,
+    pre_stop: String,
+}
+
+impl Sidecar {
+    fn new(name: String, mount: RemoteMount) -> Self {
+        Self {
+            name,
+            pre_stop: StopHook::detaching(&mount.directory).script,
+            remote: mount.remote,
+            folder: mount.folder,
+            directory: mount.directory,
+            cache: None,
+        }
+    }
+
+    /// Returns the grace period that the uploads need.
+    fn make_writable(&mut self) -> Option<i64> {
+        let cache = format!("{CACHE}/{}", self.name);
+        let hook = StopHook::uploading(&self.directory, Some(&cache), None);
+        (self.cache, self.pre_stop) = (Some(cache), hook.script);
+        hook.grace_seconds
+    }
 }
 
 #[derive(Debug, Serialize)]
@@ -57,6 +89,11 @@ struct Library {
 }
 
 impl Media<'_> {
+    /// Whether a sidecar takes writes.
+    pub(super) const fn uploads(&self) -> bool {
+        self.grace_seconds.is_some()
+    }
+
     /// Whether a directory is taken by the sidecars or the library.
     pub(super) fn mounts_at(&self, path: &str) -> bool {
         let own = self.library.as_ref().map(|library| library.mount.as_str());
@@ -67,7 +104,7 @@ impl Media<'_> {
 impl MediaOptions {
     fn applies_to(&self, site: Site<'_>, name: &str) -> bool {
         let is_listed = site.profile.media.apps.iter().any(|app| app == name);
-        self.enabled || !self.remotes.is_empty() || is_listed
+        self.enabled || !self.remotes.is_empty() || !self.writable.is_empty() || is_listed
     }
 
     /// Returns the namespace of the checkout's media PVC, which only pods there can mount. A
@@ -112,7 +149,16 @@ impl MediaOptions {
         Syntax::AbsolutePath.check("the profile's media.mount", mount)?;
         let source = usual.as_ref().map_or("the profile", |usual| usual.file);
         let usual = usual.map(|usual| usual.value.mounts);
-        let sidecars = self.sidecars(site, name, mount, usual)?;
+        let mut sidecars = self.sidecars(site, name, mount, usual)?;
+        let mut grace_seconds = None;
+        for remote in &self.writable {
+            let sidecar = sidecars.iter_mut().find(|one| one.remote == *remote);
+            let sidecar = sidecar.ok_or(ScaffoldError::Invalid {
+                origin: "--writable",
+                expected: "a remote that a sidecar mounts; --remote adds one",
+            })?;
+            grace_seconds = sidecar.make_writable();
+        }
         let library = library_of(site, (namespace, name), mount, notes);
         if sidecars.is_empty() && library.as_ref().is_none_or(|one| one.export.is_some()) {
             return Err(ScaffoldError::Missing {
@@ -130,9 +176,13 @@ impl MediaOptions {
         if !sidecars.is_empty() {
             notes.push("The rclone sidecars are privileged, as FUSE requires. `policy` reports that with low severity, and the namespace's Pod Security level must allow it.".into());
         }
+        if sidecars.iter().any(|sidecar| sidecar.cache.is_none()) {
+            notes.push("A remote is mounted read-only, unless --writable names it.".into());
+        }
         Ok(Some(Media {
             mount,
             sidecars,
+            grace_seconds,
             image: self.rclone_image.as_deref(),
             resources: resources::of_container(sidecar_size),
             nodes: advise::fast_nodes(site.profile),
@@ -152,22 +202,17 @@ impl MediaOptions {
             let remote = name.strip_prefix(PREFIX).unwrap_or(&name).to_owned();
             let known = DIRECTORIES.iter().find(|(known, _)| *known == remote);
             let directory = known.map_or(remote.as_str(), |(_, directory)| *directory);
-            Sidecar {
+            let mount = RemoteMount {
                 directory: format!("{mount}/{directory}"),
                 folder: String::new(),
-                name,
                 remote,
-            }
+            };
+            Sidecar::new(name, mount)
         };
         let mut all: Vec<(&'static str, Sidecar)> = Vec::new();
         match usual {
             Some(mounts) => all.extend(mounts.into_iter().map(|mount| {
-                let sidecar = Sidecar {
-                    name: format!("{PREFIX}{}", mount.remote),
-                    remote: mount.remote,
-                    folder: mount.folder,
-                    directory: mount.directory,
-                };
+                let sidecar = Sidecar::new(format!("{PREFIX}{}", mount.remote), mount);
                 ("the name of a neighbour's rclone remote", sidecar)
             })),
             None => all.extend(

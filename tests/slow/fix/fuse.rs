@@ -6,8 +6,11 @@ use super::{
     deployed::Deployed,
     edits::{POD, deploy},
 };
-use crate::common::cluster::fuse::{
-    APP_PROPAGATION, MOUNT, NO_MOUNT_POINT, SIDECAR_PROPAGATION, Spec, TAKEN,
+use crate::{
+    common::cluster::fuse::{
+        APP_PROPAGATION, MOUNT, NO_MOUNT_POINT, SIDECAR_PROPAGATION, Spec, TAKEN,
+    },
+    support::uploads::assert_waits_for_uploads,
 };
 
 const API: &str = "deploy/shop/api";
@@ -82,5 +85,27 @@ fn the_diagnosis_and_the_policy_add_the_same_hook() {
                 .violated_rules(&fixed.cluster, "api")
                 .contains(&RULE.into())
         );
+    }
+}
+
+#[test]
+fn the_hook_of_a_mount_with_a_write_cache_waits_for_the_uploads() {
+    let spec = Spec::with_script(&format!(
+        "{MOUNT} --vfs-cache-mode writes --cache-dir=/spool"
+    ));
+    let script = r#"left=280; while [ $((left -= 1)) -gt 0 ] && grep -rqs '"Dirty": true' /spool/vfsMeta; do sleep 1; done"#;
+    let script = format!("{script}; {DETACH}");
+    assert_waits_for_uploads(&script, "/spool");
+    for args in [&[API][..], &[API, "--rule", "media-mount-not-detached"]] {
+        let hook = json!({"preStop": {"exec": {"command": ["/bin/sh", "-c", script]}}});
+        deploy!(spec.stuck(), "Deployment/api")
+            .fix(args)
+            .assert_changes(
+                &[
+                    (&format!("{POD}/containers/1/lifecycle"), hook),
+                    (&format!("{POD}/terminationGracePeriodSeconds"), json!(300)),
+                ],
+                0,
+            );
     }
 }

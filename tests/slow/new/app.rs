@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 
 use super::Home;
+use crate::support::uploads::assert_waits_for_uploads;
 
 /// Runs `new app` with the `seed-lab` profile. Returns the home directory and the output.
 fn seed_lab(arguments: &str) -> (Home, String) {
@@ -99,6 +100,29 @@ fn a_media_application_of_the_profile_gets_sidecars_and_prefers_fast_nodes() {
 }
 
 #[test]
+fn a_remote_is_read_only_unless_its_uploads_have_a_pvc_and_time() {
+    let (home, _) = seed_lab("sonarr --image registry.example/sonarr:4 --writable torbox");
+    let pod = pod_spec(&home, "sonarr");
+    let [zurg, torbox] = [0, 1].map(|nth| &pod["initContainers"][nth]);
+    let text = |value: &Value| value.as_str().unwrap().to_owned();
+    assert!(text(&zurg["command"][2]).ends_with("--allow-other --read-only"));
+    assert!(text(&torbox["command"][2]).ends_with("--cache-dir \"$CACHE\""));
+
+    let cache = text(&torbox["env"][2]["value"]);
+    let mount = &torbox["volumeMounts"][2];
+    assert!(cache.starts_with(&text(&mount["mountPath"])), "{torbox:#}");
+    let volume =
+        json!({"name": mount["name"], "persistentVolumeClaim": {"claimName": "sonarr-uploads"}});
+    assert!(pod["volumes"].as_array().unwrap().contains(&volume));
+    let pvcs = std::fs::read_to_string(home.checkout().join("apps/sonarr/base/pvc.yaml")).unwrap();
+    assert!(pvcs.contains("name: sonarr-uploads"), "{pvcs}");
+
+    let hook = text(&torbox["lifecycle"]["preStop"]["exec"]["command"][2]);
+    assert_waits_for_uploads(&hook, &cache);
+    assert_eq!(pod["terminationGracePeriodSeconds"], 300);
+}
+
+#[test]
 fn a_secret_is_an_external_secret_or_a_kubeseal_command() {
     let (home, text) = seed_lab("web --image registry.example/web:1 --secret API_KEY");
     assert!(
@@ -180,6 +204,11 @@ fn invalid_options_are_named_and_secrets_are_not_repeated() {
         (
             "db --image cassandra:5 --port 9042",
             "--probe-command is needed",
+        ),
+        ("sonarr --image a:1 --writable drive", "--remote adds one"),
+        (
+            "sonarr --image a:1 --writable zurg --replicas 2",
+            "cannot share rclone's cache",
         ),
         ("plex --image a:1 --size large", "--why is needed"),
         (

@@ -23,7 +23,7 @@ const APPS: [&str; 9] = [
 const OTHERS: [&str; 6] = [
     "app db --image registry.example/postgres:17 --storage 20Gi --mount /var/lib/postgresql",
     "app sonarr --image registry.example/sonarr:4 --remote zurg --rclone-image registry.example/rclone:1",
-    "app films --image registry.example/films:4 --media --remote drive --secret-store vault --size large --why transcodes --rclone-image registry.example/rclone:1",
+    "app films --image registry.example/films:4 --media --remote drive --writable drive --secret-store vault --size large --why transcodes --rclone-image registry.example/rclone:1",
     "vm dev --ssh-key ../key.pub",
     "vm no --ssh-key ../key.pub -n vms --size heavy --disk 100Gi --image registry.example/disk:9",
     "vm copy --ssh-key ../key.pub --clone templates/rhel9 --storage-class shared",

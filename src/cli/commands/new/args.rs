@@ -122,6 +122,17 @@ pub(crate) struct AppArgs {
     /// Mount this rclone remote as well as the neighbours' or the profile's; may be repeated
     #[arg(long, value_name = "NAME", help_heading = "Media")]
     remote: Vec<String>,
+    /// Let the application write to this remote, which is otherwise read-only; may be repeated
+    #[arg(long, value_name = "NAME", help_heading = "Media")]
+    writable: Vec<String>,
+    /// Size of the PVC in which written files wait for their upload (default: 50Gi)
+    #[arg(
+        long,
+        value_name = "SIZE",
+        requires = "writable",
+        help_heading = "Media"
+    )]
+    upload_cache: Option<String>,
     /// Image of the sidecars
     #[arg(long, value_name = "IMAGE", help_heading = "Media")]
     rclone_image: Option<String>,
@@ -155,6 +166,8 @@ impl AppArgs {
             media: MediaOptions {
                 enabled: self.media,
                 remotes: self.remote.clone(),
+                writable: self.writable.clone(),
+                upload_cache: self.upload_cache.clone(),
                 rclone_image: self.rclone_image.clone(),
             },
             secrets: SecretOptions {

@@ -16,7 +16,7 @@ use crate::{
             target::{Target, set},
             template::TemplateContainer,
         },
-        fuse::{self, FuseMount},
+        fuse::{self, FuseMount, StopHook},
     },
     text::shell_word,
 };
@@ -44,16 +44,28 @@ pub(super) fn detach_at_start(input: &FixInput<'_>, cause: &Cause) -> Result<Pro
 }
 
 pub(super) fn detach_on_stop(input: &FixInput<'_>, cause: &Cause) -> Result<Proposal, NoFix> {
-    let mut proposal = propose(
-        input,
-        cause,
-        "Detach the FUSE mounts before stopping",
-        |mount, container| {
-            let hook = fuse::detach_hook(mount.directory()?);
-            let is_free = container.spec["lifecycle"]["preStop"].is_null();
-            is_free.then(|| set(container.field(&["lifecycle", "preStop"]), hook))
-        },
-    )?;
+    let target = Target::of(input, &cause.object)?;
+    let pod = quoted_pods(input.inventory, cause).next();
+    let (mut edits, mut grace) = (Vec::new(), None);
+    for mount in mounts_of(input, cause) {
+        let container = target.container(&mount.container.name);
+        if let Some(container) = container.filter(|it| it.spec["lifecycle"]["preStop"].is_null())
+            && let Some(hook) = pod
+                .as_ref()
+                .and_then(|(pod, _)| StopHook::of(&pod.spec, &mount))
+        {
+            edits.push(set(
+                container.field(&["lifecycle", "preStop"]),
+                hook.handler(),
+            ));
+            grace = grace.max(hook.grace_seconds);
+        }
+    }
+    let path = target.pod_field(&["terminationGracePeriodSeconds"]);
+    let grace = grace.filter(|seconds| target.at(&path).as_i64() < Some(*seconds));
+    edits.extend(grace.map(|seconds| set(path, seconds)));
+    let action = "Detach the FUSE mounts before stopping";
+    let mut proposal = propose_edits(&target, cause, action, edits)?;
     let note = "This protects later pods. To free the one that is stuck, follow the steps of its diagnosis.";
     proposal.notes.push(note.into());
     Ok(proposal)
@@ -101,6 +113,15 @@ fn propose(
         .into_iter()
         .filter_map(|mount| edit(&mount, &target.container(&mount.container.name)?))
         .collect();
+    propose_edits(&target, cause, action, edits)
+}
+
+fn propose_edits(
+    target: &Target,
+    cause: &Cause,
+    action: &str,
+    edits: Vec<FieldEdit>,
+) -> Result<Proposal, NoFix> {
     if edits.is_empty() {
         return undecided(format!(
             "the template of {} does not show what to change: {}",

@@ -6,7 +6,7 @@ use serde_json::json;
 use crate::{
     domain::{Container, Key, Labels, Mount, NodeTerm, PodSpec, Text, VolumeSource},
     insight::{
-        fuse::{self, FuseMount, RECEIVES, SENDS},
+        fuse::{self, FuseMount, RECEIVES, SENDS, StopHook},
         policy::{
             Finding, Severity,
             context::PolicyContext,
@@ -299,15 +299,16 @@ fn not_detached(
         .workload_finding("media-mount-not-detached", Severity::Medium, workload)
         .in_container(container)
         .with_evidence(at, "no lazy unmount, and not a native sidecar");
-    Some(
-        match (mount.directory(), workload.spec.pre_stop(&container.name)) {
-            (Some(directory), None) => {
-                let change = json!({"lifecycle": {"preStop": fuse::detach_hook(directory)}});
-                finding.with_patch(workload.patch_container(container_kind, container, change))
-            }
-            _ => finding,
-        },
-    )
+    let hook = StopHook::of(workload.spec, &mount);
+    let Some(hook) = hook.filter(|_| workload.spec.pre_stop(&container.name).is_none()) else {
+        return Some(finding);
+    };
+    let entry = json!({"name": &*container.name, "lifecycle": {"preStop": hook.handler()}});
+    let mut change = json!({container_kind.field(): [entry]});
+    if let Some(seconds) = hook.grace_seconds {
+        change["terminationGracePeriodSeconds"] = seconds.into();
+    }
+    Some(finding.with_patch(workload.patch_pod_spec(change)))
 }
 
 /// Whether the profile names a container, or it mounts into a volume of a container that mounts nothing.

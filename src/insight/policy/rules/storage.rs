@@ -18,6 +18,7 @@ use crate::{
         },
         volumes::{
             backup::{BackupStatus, Backups},
+            guard,
             keeping::{
                 BoundVolumes, KEPT_FROM,
                 class::{deleting_classes, remedy},
@@ -233,7 +234,7 @@ fn library(cx: &PolicyContext<'_>, volume: &Volume) -> Vec<Finding> {
 }
 
 /// Reports the gaps in keeping volumes, for a user who has chosen that. A dump shows the choice only in
-/// its PVs.
+/// its PVs. The guard closes them.
 fn not_kept(cx: &PolicyContext<'_>) -> Vec<Finding> {
     let bound = BoundVolumes::of(cx.inventory);
     let is_chosen = match cx.inventory.keeping() {
@@ -243,7 +244,7 @@ fn not_kept(cx: &PolicyContext<'_>) -> Vec<Finding> {
             .iter()
             .any(|pv| pv.meta.annotations.has(KEPT_FROM)),
     };
-    if !is_chosen {
+    if !is_chosen || guard::holds(cx.inventory) {
         return Vec::new();
     }
     let pvcs = bound
