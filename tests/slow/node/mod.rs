@@ -4,6 +4,7 @@
 mod console;
 mod day;
 mod faults;
+mod guard;
 mod inside;
 mod restarts;
 mod velero;
@@ -101,9 +102,7 @@ impl Node {
         let name = format!("{manifest}-{:04x}", fastrand::u16(..));
         self.kubectl(&["create", "namespace", &name]);
         let namespace = Namespace { node: self, name };
-        let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/node");
-        let file = folder.join(format!("{manifest}.yaml"));
-        namespace.kubectl(&["apply", "-f", file.to_str().unwrap()]);
+        namespace.apply(manifest);
         namespace
     }
 
@@ -135,6 +134,12 @@ impl Namespace<'_> {
     fn kubectl(&self, arguments: &[&str]) -> String {
         self.node
             .kubectl(&[&["-n", &self.name], arguments].concat())
+    }
+
+    fn apply(&self, manifest: &str) {
+        let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/node");
+        let file = folder.join(format!("{manifest}.yaml"));
+        self.kubectl(&["apply", "-f", file.to_str().unwrap()]);
     }
 
     fn redbutton(&self, arguments: &[&str]) -> Output {

@@ -1,6 +1,8 @@
 //! Backing up and restoring with a real Velero. `.ci/node/velero/run` starts it in a cluster of its own.
 
 mod gitops;
+mod guard;
+mod loss;
 
 use std::{
     fs,
@@ -137,7 +139,7 @@ fn a_deleted_namespace_is_restored_with_the_same_bytes() {
         let third = add_volume(node, "third");
         let (is_done, printed) = restore(node, &pvc, &["--beside"]);
         assert!(
-            is_done && printed.contains("run a second time"),
+            is_done && printed.contains("of the idle pod ledger-"),
             "{printed}"
         );
         assert!(fs::read(third.join("book")).unwrap() == bytes);

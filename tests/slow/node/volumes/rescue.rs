@@ -10,7 +10,7 @@ use super::{
 };
 use crate::{
     common::pty::{DELETE, Screen, binary},
-    node::{eventually, text, with_whole_node},
+    node::{text, with_whole_node},
 };
 
 const OFFER: &str = "f bring the PVC back";
@@ -70,21 +70,6 @@ fn take_offer(screen: &mut Screen) {
     screen.send("f");
 }
 
-/// Presses enter at every question. Returns the output.
-fn init_with_defaults(user: User<'_>) -> String {
-    let mut screen = user.start(&["init"]);
-    let mut answered = String::new();
-    eventually(|| {
-        let text = screen.latest();
-        if text.trim_end().ends_with("]:") && text != answered {
-            screen.send("\r");
-            answered.clone_from(&text);
-        }
-        screen.child.try_wait().unwrap().map(drop).ok_or(text)
-    });
-    screen.end().1
-}
-
 #[test]
 fn after_init_with_its_defaults_a_prune_a_deleted_namespace_and_a_deleted_pv_are_undone() {
     with_whole_node(|node| {
@@ -98,16 +83,13 @@ fn after_init_with_its_defaults_a_prune_a_deleted_namespace_and_a_deleted_pv_are
             "{}",
             doctor()
         );
-        let printed = init_with_defaults(User(stage));
+        let printed = User(stage).init_with_defaults();
         assert!(
             printed.contains("takes space until you free it"),
             "{printed}"
         );
         let report = doctor();
-        for answer in [
-            "a deleted PVC would come back",
-            "a new PVC would not come back",
-        ] {
+        for answer in ["a deleted PVC would come back", "the guard holds"] {
             assert!(report.contains(answer), "{report}");
         }
 
@@ -146,6 +128,8 @@ fn after_init_with_its_defaults_a_prune_a_deleted_namespace_and_a_deleted_pv_are
             app.assert_is_back();
         }
         assert!(new.is_intact());
+        // The other tests share the node.
+        User(stage).shell(&["volumes", "guard", "--remove"]);
     });
 }
 

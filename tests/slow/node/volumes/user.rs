@@ -39,6 +39,23 @@ impl User<'_> {
         output
     }
 
+    /// Runs `init`, and presses enter at every question. Returns its output.
+    pub fn init_with_defaults(self) -> String {
+        let mut screen = self.start(&["init"]);
+        let mut answered = String::new();
+        eventually(|| {
+            let text = screen.latest();
+            if text.trim_end().ends_with("]:") && text != answered {
+                screen.send("\r");
+                answered.clone_from(&text);
+            }
+            screen.child.try_wait().unwrap().map(drop).ok_or(text)
+        });
+        let (code, printed) = screen.end();
+        assert_eq!(code, 0, "{printed}");
+        printed
+    }
+
     /// Opens a console on one row, starts a change with `keys`, and stays until it has ended.
     pub fn console(self, namespace: &str, table: &str, row: &str, keys: impl Fn(&mut Screen)) {
         let mut screen = self.start(&["overview", "-n", namespace]);
