@@ -23,6 +23,7 @@ fn manual() -> Vec<Page> {
     let patterns = [
         "README.md",
         "ARCHITECTURE.md",
+        "CHANGELOG.md",
         "docs/**/*.md",
         "assets/*/README.md",
     ];
