@@ -291,10 +291,14 @@ impl Backlog {
             manifest::save(session, pv)?;
         }
         mark_left_alone(session, &self.to_mark).await?;
+        let saved = kept + self.to_note.len() + self.to_save.len();
+        if saved == 0 {
+            return Ok("found no new volume to keep".into());
+        }
         Ok(format!(
             "set Retain on {} and journalled {}",
             counted(kept, "PV"),
-            counted(kept + self.to_note.len() + self.to_save.len(), "manifest")
+            counted(saved, "manifest")
         ))
     }
 }

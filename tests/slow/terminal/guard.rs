@@ -60,6 +60,14 @@ fn the_lab_refuses_as_the_real_server_does() {
 }
 
 #[test]
+fn its_outcome_counts_no_volumes_if_all_were_kept_before() {
+    let session = unwatched("");
+    succeeds(&session, &["volumes", "keep"]);
+    let printed = succeeds(&session, &["volumes", "guard", "--yes"]);
+    assert!(printed.contains("found no new volume to keep"), "{printed}");
+}
+
+#[test]
 fn the_overview_installs_it_with_one_answer_and_stops_warning() {
     let mut session = Session::open("");
     succeeds(&session, &["volumes", "keep"]);
