@@ -41,7 +41,6 @@ impl Needs {
         let cools_down = is_override
             || change.tier == Tier::Catastrophe
             || is_batch && change.tier > Tier::Nudge;
-        let formerly_typed = former_text(change).unwrap_or_else(|| typed.clone());
         let (typed, typed_hint, cools_down) = if change.takes_yes && !is_override {
             (String::new(), "", false)
         } else {
@@ -56,7 +55,7 @@ impl Needs {
                 Route::Reveal => true,
             },
             confirmation: !(change.is_approved && can_be_approved),
-            formerly_typed,
+            formerly_typed: former_text(change).unwrap_or_else(|| typed.clone()),
             typed,
             typed_hint,
             is_override,
