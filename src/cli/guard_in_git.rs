@@ -253,7 +253,12 @@ impl Site {
 
     /// Has Argo CD read the branch now. If that fails, it does so by itself within minutes.
     async fn refresh(&self, app: &App) {
-        let (ctx, snapshot, rules) = (&self.ctx, &self.snapshot, &self.rules);
+        let Self {
+            ctx,
+            snapshot,
+            rules,
+            ..
+        } = self;
         let refresh = Operation::App(AppOperation::Refresh);
         let apps = [app.reference()];
         if let Ok(plan) = plan_operation(

@@ -136,7 +136,7 @@ impl Report {
             complain!("{:<9}{}", "File:", clean(&describe(place)));
         }
         if let Some(push) = &self.push {
-            let committed = self.result.as_ref().map(|it| it.outcome.describe());
+            let committed = self.result.as_ref().map(|commit| commit.outcome.describe());
             let all = [committed, Some(push.describe()), self.recreated.clone()];
             return all.iter().flatten().for_each(|text| print_message(text));
         }
@@ -146,7 +146,7 @@ impl Report {
         let is_class = self
             .fix
             .as_ref()
-            .is_some_and(|it| it.proposal.recreates_class());
+            .is_some_and(|fix| fix.proposal.recreates_class());
         let how = if is_class { " with --push" } else { "" };
         match (outcome, commit) {
             (Outcome::Done(text), Some(_)) => {

@@ -252,6 +252,7 @@ impl Backlog {
                 _ if pv["spec"]["persistentVolumeReclaimPolicy"] == RETAIN => {
                     backlog.to_save.push(pv)
                 }
+                // left alone, or not bound: nothing counts it as kept
                 _ => {}
             }
         }

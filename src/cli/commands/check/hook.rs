@@ -67,7 +67,9 @@ pub(super) async fn run(
     let remote = without_credentials(remote);
     let mut session = Session::open_and_keep(args, ctx).await?;
     let mut deleting = Vec::new();
-    let (mut fails, mut risks_data, mut needs_cluster) = (false, false, false);
+    let mut fails = false;
+    let mut risks_data = false;
+    let mut needs_cluster = false;
     for PushedRef {
         revisions,
         unfetched,

@@ -105,7 +105,9 @@ impl Impact {
         let is_read = exit == Exit::Healthy;
         let mut impact = Self::of(judgement, &assessment, is_read);
         let data = assessment.data();
-        let has_new = data.all_pvcs().any(|it| it.exposure == Exposure::KeptFirst);
+        let has_new = data
+            .all_pvcs()
+            .any(|pvc| pvc.exposure == Exposure::KeptFirst);
         // Whoever asks may run the command in another way, so only the confirmation counts on the gate.
         if has_new || data.keeping.is_relied_on {
             let outside = outside_the_gate(&inventory);

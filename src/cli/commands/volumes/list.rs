@@ -53,7 +53,11 @@ impl Row {
     fn of(inventory: &Inventory, pv: &Volume, now: Time) -> Self {
         let keeping = inventory.keeping();
         let is_deleted = is_journal_only(inventory, pv);
-        let unkept = unkept_policy(inventory, pv.meta.name()).filter(|_| is_deleted);
+        let unkept = if is_deleted {
+            unkept_policy(inventory, pv.meta.name())
+        } else {
+            None
+        };
         let rebind = format!("`redbutton volumes rebind {}`", pv.meta.name());
         let note = match bound_pvc(inventory, pv).filter(|_| !is_kept(pv)) {
             _ if unkept.is_some() => "it had lost Retain, and its data was deleted".into(),
@@ -71,7 +75,7 @@ impl Row {
                 None => String::new(),
             },
             None if pv.phase == "Released" || is_reserved(pv) => {
-                let purpose = former_temporary_use(pv).map(|it| format!("; it was {it}"));
+                let purpose = former_temporary_use(pv).map(|usage| format!("; it was {usage}"));
                 describe_release(pv, Some(now)) + &purpose.unwrap_or_default()
             }
             None => pv.message.to_string(),

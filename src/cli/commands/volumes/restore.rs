@@ -86,7 +86,8 @@ fn offers(
     options: &RestoreOptions,
     rules: &Rules,
 ) -> Offers {
-    let (inventory, pvc) = (inputs.inventory, &object.key);
+    let inventory = inputs.inventory;
+    let pvc = &object.key;
     let earlier = match options.copy {
         None => copies_before_loss(inventory, pvc, inputs.now),
         Some(_) => None,
