@@ -30,6 +30,27 @@ pub(crate) fn decode(bytes: &[u8]) -> io::Result<String> {
 /// Encodes a text whose lines end in LF with the encoding, the byte order mark and the commonest
 /// line ending of `original`. Windows-1252, which lacks most characters, becomes UTF-8.
 pub(crate) fn encode_like(original: &[u8], text: &str) -> Vec<u8> {
+    encode(original, |old| {
+        let mark = if old.starts_with('\u{feff}') {
+            "\u{feff}"
+        } else {
+            ""
+        };
+        format!("{mark}{text}")
+    })
+}
+
+/// Like [`encode_like`], for lines to append to `original`. An editor may have left its last line open.
+pub(crate) fn continuation(original: &[u8], lines: &str) -> Vec<u8> {
+    encode(original, |old| {
+        let is_open =
+            !old.trim_start_matches('\u{feff}').is_empty() && !old.ends_with(['\n', '\r']);
+        format!("{}{lines}", if is_open { "\n" } else { "" })
+    })
+}
+
+/// `text` makes the text to encode from that of `original`.
+fn encode(original: &[u8], text: impl FnOnce(&str) -> String) -> Vec<u8> {
     let encoding = Encoding::of(original);
     let old = encoding.decode(original).unwrap_or_default();
     let line_end = match (old.matches("\r\n").count(), old.matches('\n').count()) {
@@ -37,10 +58,7 @@ pub(crate) fn encode_like(original: &[u8], text: &str) -> Vec<u8> {
         (crlf, all) if crlf * 2 > all => "\r\n",
         _ => "\n",
     };
-    let mut text = text.replace('\n', line_end);
-    if old.starts_with('\u{feff}') {
-        text.insert(0, '\u{feff}');
-    }
+    let text = text(&old).replace('\n', line_end);
     match encoding {
         Encoding::Utf8 => text.into_bytes(),
         Encoding::Utf16Le => text.encode_utf16().flat_map(u16::to_le_bytes).collect(),

@@ -10,6 +10,7 @@ use crate::{
     journal::search,
     runtime::{context::Ctx, file_error::FileError, journal},
     text::clean,
+    text_file,
 };
 
 /// Matches a placeholder that [`fill`] could not resolve.
@@ -70,7 +71,7 @@ fn progress(ctx: &Ctx) -> Result<String, FileError> {
         return Ok(String::new());
     };
     let path = config::expand(path);
-    match std::fs::read_to_string(&path) {
+    match text_file::read(&path) {
         Err(err) if err.kind() == ErrorKind::NotFound => Ok(String::new()),
         text => text.map_err(|err| FileError::new(&path, err)),
     }

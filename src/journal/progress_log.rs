@@ -7,7 +7,7 @@ use std::{
 
 use sha2::{Digest, Sha256};
 
-use super::append::append_whole;
+use super::append;
 use crate::{mask::Masked, text::clean};
 
 /// An error in writing an entry.
@@ -87,16 +87,7 @@ pub(super) fn entry(date: &str, task: &str, description: &str) -> String {
 
 /// Appends whole lines, also to a file whose last line has no end.
 pub(super) fn append_lines(path: &Path, lines: &str) -> Result<(), ProgressLogError> {
-    let fail = |err| ProgressLogError::File(path.into(), err);
-    let mut file = std::fs::OpenOptions::new()
-        .create(true)
-        .append(true)
-        .open(path)
-        .map_err(fail)?;
-    file.lock().map_err(fail)?;
-    let is_open = read(path)?.last().is_some_and(|byte| *byte != b'\n');
-    let start = if is_open { "\n" } else { "" };
-    append_whole(&mut file, &format!("{start}{lines}")).map_err(fail)
+    append::append_lines(path, lines).map_err(|err| ProgressLogError::File(path.into(), err))
 }
 
 fn read(path: &Path) -> Result<Vec<u8>, ProgressLogError> {

@@ -2,7 +2,9 @@
 //! text, a leading `?` marks a command that always needs confirmation, and a trailing comment
 //! records the date and reason.
 
-use std::{io, path::Path};
+use std::{fmt, io, path::Path};
+
+use crate::{domain::Kind, text::clean_whole, text_file};
 
 /// The result of looking up a command in the registry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -40,6 +42,19 @@ pub struct Malformed {
     pub line: usize,
     /// The reason why it is invalid.
     pub why: &'static str,
+    /// Whether it is meant to limit the approvals.
+    pending: bool,
+}
+
+impl fmt::Display for Malformed {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let effect = if self.pending {
+            "no command is approved until you correct this `?` line"
+        } else {
+            "the line approves nothing"
+        };
+        write!(out, "{}: {}; {effect}", self.line, self.why)
+    }
 }
 
 /// A list of approved commands.
@@ -68,11 +83,13 @@ impl Registry {
                     pending_section = false;
                 }
             } else if !line.is_empty() && !line.starts_with("```") {
-                match parse_entry(line, pending_section) {
+                let pending = pending_section || has_question_mark(line);
+                match parse_entry(line.trim_start_matches('?'), pending) {
                     Ok(entry) => list.entries.push(entry),
                     Err(reason) => list.malformed.push(Malformed {
                         line: at + 1,
                         why: reason,
+                        pending,
                     }),
                 }
             }
@@ -109,7 +126,7 @@ impl Registry {
     /// # Errors
     /// When the file cannot be read.
     pub fn read(path: &Path) -> io::Result<Self> {
-        match std::fs::read_to_string(path) {
+        match text_file::read(path) {
             Ok(text) => Ok(Self::parse(&text)),
             Err(err) if err.kind() == io::ErrorKind::NotFound => Ok(Self::default()),
             Err(err) => Err(err),
@@ -128,26 +145,12 @@ impl Registry {
             std::fs::create_dir_all(folder)?;
         }
         let one_line = |text: &str| text.replace(['\n', '\r'], " ");
-        let mut file = std::fs::OpenOptions::new()
-            .create(true)
-            .read(true)
-            .append(true)
-            .open(path)?;
-        file.lock()?;
-        let mut existing = String::new();
-        io::Read::read_to_string(&mut file, &mut existing)?;
-        // An editor may have left the last line without a newline.
-        let start = if existing.is_empty() || existing.ends_with('\n') {
-            ""
-        } else {
-            "\n"
-        };
         let line = format!(
-            "{start}{}  # Added {date} - {}\n",
+            "{}  # Added {date} - {}\n",
             one_line(pattern),
             one_line(reason)
         );
-        super::append::append_whole(&mut file, &line)
+        super::append::append_lines(path, &line)
     }
 
     /// Looks up a command. `name` is the tool's base name, `words` is the command line, and
@@ -160,33 +163,22 @@ impl Registry {
         words: &[&str],
         values: &[String],
     ) -> Option<(Approval, String)> {
-        let normalized = verb_first(name, words, values);
-        let mut found: Option<(Approval, String)> = None;
-        let applies = |entry: &&Entry| entry.pending || !entry.is_of_another_tool(name);
-        for entry in self.entries.iter().filter(applies) {
-            if entry.pending {
-                // Compare up to the first flag or `*`, so that `oc apply -f *` covers every `oc
-                // apply`.
-                let head: Vec<&String> = entry
-                    .words
-                    .iter()
-                    .take_while(|word| !word.starts_with('-') && *word != "*")
-                    .collect();
-                if !head.is_empty()
-                    && head.len() <= normalized.len()
-                    && head.iter().zip(&normalized).all(|(a, b)| a.as_str() == *b)
-                {
-                    return Some((Approval::Pending, entry.pattern.clone()));
-                }
-            } else if found.is_none() {
-                found = approves(entry, &normalized);
-            } else if let Some((Approval::Exact, _)) = found
-                && let Some(better @ (Approval::Approved, _)) = approves(entry, &normalized)
-            {
-                found = Some(better);
-            }
+        let (pending, approving): (Vec<&Entry>, Vec<&Entry>) =
+            self.entries.iter().partition(|entry| entry.pending);
+        let arguments = positional(name, words, values);
+        if let Some(entry) = pending.iter().find(|entry| limits(entry, &arguments)) {
+            return Some((Approval::Pending, entry.pattern.clone()));
         }
-        found
+        // It is not known which approval that line limits.
+        if self.malformed.iter().any(|line| line.pending) {
+            return None;
+        }
+        let normalized = verb_first(name, words, values);
+        let approvals = approving
+            .into_iter()
+            .filter(|entry| !entry.is_of_another_tool(name))
+            .filter_map(|entry| approves(entry, &normalized));
+        approvals.min_by_key(|(approval, _)| *approval == Approval::Exact)
     }
 }
 
@@ -202,23 +194,24 @@ fn common_name(name: &str) -> &str {
     }
 }
 
-/// Parses one line. A comment starts at a `#` that follows a space.
+/// Whether a question mark precedes the tool, perhaps after a bullet or an invisible character.
+fn has_question_mark(line: &str) -> bool {
+    let mut before = line.chars().take_while(|c| !c.is_alphanumeric());
+    before.any(|c| matches!(c, '?' | '？'))
+}
+
+/// Parses one line without its `?`. A comment starts at a `#` that follows a space.
 fn parse_entry(line: &str, pending: bool) -> Result<Entry, &'static str> {
-    let mut before_comment = line.split(" #");
-    let pattern = before_comment.next().unwrap_or(line).trim();
-    let (pending, pattern) = match pattern.strip_prefix('?') {
-        Some(rest) if rest.starts_with(' ') => (true, rest.trim()),
-        Some(_) => return Err("`?` must be followed by a space and a pattern"),
-        None => (pending, pattern),
-    };
+    let before_comment = line.split(" #").next().unwrap_or(line);
+    let pattern = &Vec::from_iter(before_comment.split_whitespace()).join(" ");
     if pattern.is_empty() {
         return Err("the pattern is empty");
     }
-    if pattern.starts_with('*') {
+    if pattern.starts_with('*') || has_question_mark(pattern) {
         return Err("a pattern must begin with the name of a tool");
     }
-    if pattern.chars().any(char::is_control) {
-        return Err("the pattern contains control characters");
+    if clean_whole(pattern) != *pattern {
+        return Err("the pattern contains control characters or invisible ones");
     }
     if pattern.contains([';', '|', '&', '<', '>', '`']) || pattern.contains("$(") {
         return Err(
@@ -251,6 +244,36 @@ fn verb_first<'w>(name: &'w str, words: &[&'w str], values: &[String]) -> Vec<&'
     }
     out.extend(rest);
     out
+}
+
+/// Returns the tool and its arguments, without flags and their values.
+fn positional<'w>(name: &'w str, words: &[&'w str], values: &[String]) -> Vec<&'w str> {
+    let mut found = vec![common_name(name)];
+    let mut rest = words.iter().skip(1);
+    while let Some(word) = rest.next() {
+        if values.iter().any(|flag| flag == word) {
+            rest.next();
+        } else if !word.starts_with('-') {
+            found.push(word);
+        }
+    }
+    found
+}
+
+/// Whether a `?` line covers a command. It counts up to its first flag or `*`, so that `? oc apply -f *`
+/// covers every `oc apply`.
+fn limits(entry: &Entry, arguments: &[&str]) -> bool {
+    // `node/a` is `node a`
+    let wanted = entry.words.iter().flat_map(|word| word.split('/'));
+    let mut wanted = wanted.take_while(|word| !word.starts_with('-') && *word != "*");
+    let mut given = arguments.iter().flat_map(|word| word.split('/'));
+    wanted.all(|pattern| {
+        let kind = Kind::typed(pattern);
+        let is_same = |word| glob(pattern, word) || kind.is_some() && Kind::typed(word) == kind;
+        given
+            .next()
+            .is_some_and(|list| list.split(',').any(is_same))
+    })
 }
 
 fn approves(entry: &Entry, words: &[&str]) -> Option<(Approval, String)> {
@@ -353,8 +376,8 @@ mod tests {
             .iter()
             .map(|malformed| malformed.line)
             .collect();
-        assert_eq!(lines, [3, 4, 5, 6]);
-        assert_eq!(list.entries.len(), 2);
+        assert_eq!(lines, [3, 4, 6]);
+        assert_eq!(list.entries.len(), 3);
         for bundled in ["seed-lab", "neutral"] {
             assert_eq!(Registry::bundled(bundled).malformed(), []);
         }
@@ -362,6 +385,86 @@ mod tests {
         let file = folder.path().join("approved.txt");
         assert!(Registry::append(&file, "* delete", "2026-02-03", "no").is_err());
         assert!(!file.exists());
+    }
+
+    fn approval(list: &str, line: &str) -> Option<Approval> {
+        let words: Vec<&str> = line.split(' ').collect();
+        let found = Registry::parse(list).look_up(words[0], &words, &["-n".into()]);
+        found.map(|(approval, _)| approval)
+    }
+
+    #[test]
+    fn a_question_mark_wins_however_the_line_and_the_command_are_spelled() {
+        for limit in [
+            "? oc label node *",
+            "?oc label node *",
+            "?\u{a0}oc label node *",
+            "?\toc label nodes",
+            "? oc label no*",
+            "? kubectl label node/*",
+            "? oc label node --overwrite *",
+        ] {
+            let list = format!("oc label *\n{limit}");
+            for line in [
+                "oc label node a b=c",
+                "oc label --overwrite -n x nodes a b=c",
+                "oc label no/a b=c",
+                "oc label pod,node a b=c",
+            ] {
+                assert_eq!(
+                    approval(&list, line),
+                    Some(Approval::Pending),
+                    "{limit}: {line}"
+                );
+            }
+            assert_eq!(
+                approval(&list, "oc label pod a b=c"),
+                Some(Approval::Approved),
+                "{limit}"
+            );
+        }
+    }
+
+    #[test]
+    fn a_question_mark_that_cannot_be_read_suspends_every_approval() {
+        for limit in [
+            "?",
+            "? * node *",
+            "? oc label node * | tee",
+            "- ? oc label node *",
+            "\u{200b}? oc label node *",
+            "？ oc label node *",
+            "? oc label\u{200b} node *",
+        ] {
+            let list = format!("oc label *\n{limit}");
+            assert_eq!(approval(&list, "oc label node a b=c"), None, "{limit}");
+            let said = Registry::parse(&list).malformed()[0].to_string();
+            assert!(
+                said.starts_with("2: ") && said.contains("no command is approved"),
+                "{said}"
+            );
+        }
+    }
+
+    #[test]
+    fn the_file_is_read_and_extended_as_it_was_saved() {
+        let folder = tempfile::tempdir().unwrap();
+        let file = folder.path().join("approved.txt");
+        let text = "\u{feff}? oc label node *\r\noc label *";
+        let wide = |text: &str| Vec::from_iter(text.encode_utf16().flat_map(u16::to_le_bytes));
+        let extended = format!("{text}\r\ngh *  # Added 2026-02-03 - why\r\n");
+        for (saved, expected) in [
+            (text.as_bytes().to_vec(), extended.as_bytes().to_vec()),
+            (wide(text), wide(&extended)),
+        ] {
+            std::fs::write(&file, saved).unwrap();
+            Registry::append(&file, "gh *", "2026-02-03", "why").unwrap();
+            assert_eq!(std::fs::read(&file).unwrap(), expected);
+            let list = Registry::parse("? oc label node *\noc label *\ngh *");
+            assert_eq!(Registry::read(&file).unwrap(), list);
+        }
+        std::fs::write(&file, b"# Zo\xeb\ngh *").unwrap();
+        assert_eq!(Registry::read(&file).unwrap(), Registry::parse("gh *"));
     }
 
     #[test]

@@ -1,7 +1,12 @@
 //! The approved commands of the profile and of the user.
 
+use std::path::PathBuf;
+
 use super::{context::Ctx, exit::Exit, file_error::FileError, print::complain};
-use crate::{config, journal::Registry};
+use crate::{
+    config::{self, Config, Paths},
+    journal::Registry,
+};
 
 /// Returns the approved commands of the profile and of the user, and warns about malformed lines.
 ///
@@ -13,12 +18,8 @@ pub(crate) fn registry(ctx: &Ctx) -> Result<Registry, Exit> {
         Exit::Unreadable
     })?;
     let path = registry_file(ctx);
-    for bad in registry.malformed() {
-        let (file, line) = (path.display(), bad.line);
-        complain!(
-            "redbutton: {file}:{line}: {}; the line approves nothing",
-            bad.why
-        );
+    for line in registry.malformed() {
+        complain!("redbutton: {}:{line}", path.display());
     }
     Ok(registry)
 }
@@ -33,12 +34,14 @@ pub(crate) fn approved(ctx: &Ctx) -> Result<Registry, FileError> {
     Ok(Registry::bundled(&ctx.profile.approved).and(user_list))
 }
 
-fn registry_file(ctx: &Ctx) -> std::path::PathBuf {
-    ctx.config
-        .journal
-        .approved
-        .as_deref()
-        .map_or_else(|| ctx.paths.config.join("approved.txt"), config::expand)
+fn registry_file(ctx: &Ctx) -> PathBuf {
+    file_of(&ctx.config, &ctx.paths)
+}
+
+/// Returns the user's list.
+pub(crate) fn file_of(config: &Config, paths: &Paths) -> PathBuf {
+    let named = config.journal.approved.as_deref();
+    named.map_or_else(|| paths.config.join("approved.txt"), config::expand)
 }
 
 /// Appends a pattern to the user's list of approved commands.

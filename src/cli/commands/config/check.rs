@@ -8,8 +8,10 @@ use crate::{
     console::keymap::{bind_actions, bind_commands},
     domain::counted,
     gitops::Checkout,
+    journal::Registry,
     redbutton::Rules,
     runtime::{
+        approvals,
         context::Globals,
         exit::Exit,
         policy,
@@ -47,7 +49,7 @@ fn check_file(path: &Path, globals: &Globals) -> Result<Exit, ConfigError> {
             "{}: not found; using the defaults (create it with `redbutton init`)",
             path.display()
         );
-        return Ok(Exit::Healthy);
+        return Ok(check_approved(&Config::default()));
     }
     let text = config::read_text(path)?;
     let (config, sections) = config::parse_all(path, &text)?;
@@ -81,7 +83,24 @@ fn check_file(path: &Path, globals: &Globals) -> Result<Exit, ConfigError> {
             "`{action}` has no key: its default key is bound to another action under [keys], or to a [[command]]"
         );
     }
-    Ok(Exit::Healthy)
+    Ok(check_approved(&config))
+}
+
+/// Names the lines of the approved list that cannot be read.
+fn check_approved(config: &Config) -> Exit {
+    let path = approvals::file_of(config, &Paths::of_user());
+    let problems = match Registry::read(&path) {
+        Ok(list) => list.malformed().iter().map(ToString::to_string).collect(),
+        Err(err) => vec![format!(" {err}")],
+    };
+    for problem in &problems {
+        complain!("{}:{problem}", path.display());
+    }
+    if problems.is_empty() {
+        Exit::Healthy
+    } else {
+        Exit::Config
+    }
 }
 
 fn profile_errors(name: &str) -> Vec<String> {

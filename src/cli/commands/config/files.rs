@@ -4,7 +4,6 @@ use std::path::Path;
 
 use crate::{
     config::{Config, Field, Invalid, SecretRef, Sections, expand},
-    journal::Registry,
     sources::{argocd::cli_token, tls},
 };
 
@@ -55,9 +54,6 @@ pub(super) fn unusable(config: &Config, sections: &Sections) -> Vec<Invalid> {
     if let Some(path) = journal.progress.as_deref().map(expand) {
         let opened = std::fs::OpenOptions::new().append(true).open(&path);
         report("progress", &path, opened.err());
-    }
-    if let Some(path) = journal.approved.as_deref().map(expand) {
-        report("approved", &path, Registry::read(&path).err());
     }
     found
 }
