@@ -85,10 +85,11 @@ fn breach(rule: &CommandRule, command: &ChangingCommand) -> Option<bool> {
     {
         return None;
     }
-    // Of a tool whose commands the rule lists, the others are allowed. `ssh` stands for its own options.
+    // Of a tool whose commands the rule lists, the others are allowed. `ssh` and `debug` stand for the way there.
     let counts = |part: &&Part| {
         let tool = base_name(part.command.split(' ').next().unwrap_or_default());
-        part.command != "ssh" && !listed().any(|mut words| words.next() == Some(tool))
+        !matches!(&*part.command, "ssh" | "debug")
+            && !listed().any(|mut words| words.next() == Some(tool))
     };
     command
         .changes

@@ -128,6 +128,11 @@ fn kubeconfig(folder: &Path, port: u16) -> String {
 
 impl Cluster {
     pub async fn start(assets: &Path) -> Self {
+        Self::start_with(assets, &[]).await
+    }
+
+    /// Gives the API server further arguments.
+    pub async fn start_with(assets: &Path, extra_args: &[String]) -> Self {
         let folder = tempfile::tempdir().unwrap();
         let dir = folder.path().to_owned();
         let path_of = |name: &str| dir.join(name).display().to_string();
@@ -170,29 +175,26 @@ impl Cluster {
             ],
             &dir,
         )];
-        servers.push(spawn(
-            assets,
-            "kube-apiserver",
-            &[
-                format!("--etcd-servers={etcd}"),
-                "--bind-address=127.0.0.1".into(),
-                // Otherwise the server looks for a default route, which the host may not have.
-                "--advertise-address=127.0.0.1".into(),
-                "--endpoint-reconciler-type=none".into(),
-                format!("--secure-port={port}"),
-                format!("--cert-dir={}", path_of("certs")),
-                "--authorization-mode=RBAC".into(),
-                format!("--client-ca-file={}", path_of("clients.crt")),
-                format!("--token-auth-file={}", path_of("tokens.csv")),
-                format!("--service-account-key-file={}", path_of("sa.pub")),
-                format!("--service-account-signing-key-file={}", path_of("sa.key")),
-                "--service-account-issuer=https://127.0.0.1".into(),
-                "--service-cluster-ip-range=10.0.0.0/24".into(),
-                "--allow-privileged=true".into(),
-                "--disable-admission-plugins=ServiceAccount".into(),
-            ],
-            &dir,
-        ));
+        let arguments = [
+            format!("--etcd-servers={etcd}"),
+            "--bind-address=127.0.0.1".into(),
+            // Otherwise the server looks for a default route, which the host may not have.
+            "--advertise-address=127.0.0.1".into(),
+            "--endpoint-reconciler-type=none".into(),
+            format!("--secure-port={port}"),
+            format!("--cert-dir={}", path_of("certs")),
+            "--authorization-mode=RBAC".into(),
+            format!("--client-ca-file={}", path_of("clients.crt")),
+            format!("--token-auth-file={}", path_of("tokens.csv")),
+            format!("--service-account-key-file={}", path_of("sa.pub")),
+            format!("--service-account-signing-key-file={}", path_of("sa.key")),
+            "--service-account-issuer=https://127.0.0.1".into(),
+            "--service-cluster-ip-range=10.0.0.0/24".into(),
+            "--allow-privileged=true".into(),
+            "--disable-admission-plugins=ServiceAccount".into(),
+        ];
+        let arguments = [&arguments, extra_args].concat();
+        servers.push(spawn(assets, "kube-apiserver", &arguments, &dir));
         std::fs::write(dir.join("kubeconfig"), kubeconfig(&dir, port)).unwrap();
         let client = ready(&dir, &mut servers).await;
         Self {

@@ -24,6 +24,7 @@ mod operations;
 mod other_kinds;
 mod panes;
 mod random_cluster;
+mod read_only;
 mod reader_role;
 mod requests;
 mod resources;

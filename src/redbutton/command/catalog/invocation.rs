@@ -92,23 +92,33 @@ impl<'w> Call<'w> {
         })
     }
 
-    /// Returns the dry-run flag, if any. The last one wins, as in `--dry-run --dry-run=false`.
+    /// Returns the flag that makes the call a dry run, if any.
     pub(in crate::redbutton::command) fn dry_run_flag(&self) -> Option<&'w str> {
+        let flag = self.requested_dry_run()?;
+        self.honours(flag).then_some(flag.text)
+    }
+
+    /// Returns the flag that asks for a dry run, if the call may write all the same.
+    pub(in crate::redbutton::command) fn ignored_dry_run_flag(&self) -> Option<&'w str> {
+        let flag = self.requested_dry_run()?;
+        (!self.honours(flag)).then_some(flag.text)
+    }
+
+    /// The last flag wins, as in `--dry-run --dry-run=false`.
+    fn requested_dry_run(&self) -> Option<&Flag<'w>> {
+        let is_dry = |flag: &Flag| self.tool.is_dry(self.name, &self.verb, flag);
+        let mut flags = self.flags.iter();
+        let last = flags.rfind(|flag| is_dry(flag) || self.tool.cancels_dry_run(flag))?;
+        is_dry(last).then_some(last)
+    }
+
+    fn honours(&self, dry_run: &Flag) -> bool {
         // an unknown verb may give the flag another meaning
-        let known = self.verb_tier.is_some()
+        let is_known = self.verb_tier.is_some()
             || self.tool.default.is_some()
             || self.words.is_empty()
             || self.tool.always_has_dry_run(self.name);
-        if !known || self.dynamic_verb || self.tool.never_dry.contains(&self.verb) {
-            return None;
-        }
-        self.flags.iter().fold(None, |found, flag| {
-            if self.tool.is_dry(self.name, &self.verb, flag) {
-                Some(flag.text)
-            } else {
-                found.filter(|_| !self.tool.cancels_dry_run(flag))
-            }
-        })
+        is_known && !self.dynamic_verb && self.tool.honours(dry_run, &self.words, &self.flags)
     }
 
     /// Returns the tier of the verb and flags together, and the text that determined it.

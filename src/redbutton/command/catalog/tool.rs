@@ -21,8 +21,6 @@ pub(crate) struct Tool {
     pub bare: Option<Tier>,
     /// Verbs that are read-only without arguments; with the suffix `:1`, also with one.
     pub alone: Vec<String>,
-    /// Verbs that have no dry run.
-    pub never_dry: Vec<String>,
     /// Whether long flags may be abbreviated, as in `--delet`.
     pub abbreviates: bool,
     /// Whether `-h` means `--help`.
@@ -39,8 +37,29 @@ pub(crate) struct Tool {
     firm: Vec<String>,
     observe_flags: Vec<String>,
     dry_flags: Vec<String>,
+    /// `None` if the tool refuses a dry-run flag that it does not honour.
+    dry_runs: Option<DryRuns>,
     disrupt_flags: Vec<String>,
     destroy_flags: Vec<String>,
+}
+
+/// The calls that honour a dry-run flag. A final `*` stands for any arguments.
+#[derive(Debug, Default, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+struct DryRuns {
+    /// Those that honour `client` and `server`.
+    both: Vec<String>,
+    /// Those that write with `server`.
+    client: Vec<String>,
+    /// Flags with which none does.
+    unless: Vec<String>,
+}
+
+fn is_any_call(words: &[&str], calls: &[String]) -> bool {
+    calls.iter().any(|call| match call.strip_suffix(" *") {
+        Some(verb) => words.starts_with(&Vec::from_iter(verb.split(' '))),
+        None => call.split(' ').eq(words.iter().copied()),
+    })
 }
 
 fn starts_with_any(words: &[&str], verbs: &[String]) -> bool {
@@ -109,6 +128,17 @@ impl Tool {
             flag.is_certainly(wanted, self.bundles, takes_value)
                 && (wanted.contains(' ') || flag.is_on())
         })
+    }
+
+    /// Whether a call with these arguments is known to honour its dry-run flag.
+    pub(crate) fn honours(&self, dry_run: &Flag, words: &[&str], flags: &[Flag]) -> bool {
+        let Some(known) = &self.dry_runs else {
+            return true;
+        };
+        let is_exception = |flag: &Flag| known.unless.iter().any(|name| name == flag.name());
+        let is_client = dry_run.value() != Some("server");
+        !flags.iter().any(is_exception)
+            && (is_any_call(words, &known.both) || is_client && is_any_call(words, &known.client))
     }
 
     /// Whether every verb of the tool has a dry run.

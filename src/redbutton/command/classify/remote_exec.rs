@@ -70,6 +70,10 @@ pub(super) fn classify_exec(classifier: &mut Classifier, name: &str, words: &[Wo
     }
     let mark = classifier.mark();
     classifier.classify_words(&inner);
+    if verb == "debug" && classifier.worst_since(mark) == Some(Verdict::Allowed) {
+        let reason = "starts a pod or a container for its command";
+        classifier.report(part(verb, Verdict::Allowed, Tier::Nudge, reason, verb));
+    }
     if verb == "must-gather" {
         classifier.report(
             needs_confirmation(&joined(words), super::kubernetes::MUST_GATHER, verb)
