@@ -5,6 +5,7 @@
 //! (`assets/commands`). A command that cannot be understood needs a confirmation. A destructive
 //! verb or flag stays destructive inside any wrapper.
 
+mod arguments;
 mod assess;
 mod catalog;
 mod change;

@@ -55,7 +55,10 @@ pub(crate) fn judge_shell(line: String, verdict: Verdict, why: &str) -> Judgemen
 /// Returns the judgement on the fixed checks inside a container, which count as a shell.
 pub(crate) fn judge_inspection(arguments: &[String]) -> Judgement {
     let why = "runs read-only checks in a container";
-    judge_shell(shell_words(arguments), Verdict::Allowed, why)
+    Judgement {
+        is_inspection: true,
+        ..judge_shell(shell_words(arguments), Verdict::Allowed, why)
+    }
 }
 
 fn of_line(line: &str, depth: usize) -> Option<TerminalUse> {

@@ -41,15 +41,37 @@ pub struct Part {
     pub why: String,
     /// The approved pattern, verb or flag that determined the verdict; may be empty.
     pub matched: String,
-    /// Whether the command needs a confirmation even if the whole tool is approved.
     #[serde(skip)]
-    pub firm: bool,
+    pub(crate) approvable: Approvable,
+}
+
+/// The approvals that spare a command its confirmation, unless it is destructive.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Approvable {
+    /// Any, also that of the whole tool.
+    ByTool,
+    /// One that names its verb.
+    ByVerb,
+    Never,
 }
 
 impl Part {
     /// Makes the command need a confirmation even if the whole tool is approved.
     pub(super) fn always_confirm(self) -> Self {
-        Self { firm: true, ..self }
+        Self {
+            approvable: self.approvable.max(Approvable::ByVerb),
+            ..self
+        }
+    }
+
+    /// Makes the command need a confirmation for this reason, whatever is approved.
+    pub(super) fn beyond_approval(self, why: String) -> Self {
+        Self {
+            verdict: self.verdict.max(Verdict::Ask),
+            approvable: Approvable::Never,
+            why,
+            ..self
+        }
     }
 }
 
@@ -75,6 +97,9 @@ pub struct Judgement {
     /// Whether the line needs a shell only to connect literal commands with pipes.
     #[serde(skip)]
     pub only_pipes: bool,
+    /// Whether it runs redbutton's own checks in a container, which write no file.
+    #[serde(skip)]
+    pub(crate) is_inspection: bool,
 }
 
 impl Judgement {
@@ -112,6 +137,7 @@ impl Judgement {
             parts,
             shell,
             only_pipes: false,
+            is_inspection: false,
         }
     }
 }
@@ -129,7 +155,7 @@ pub(super) fn part(
         tier,
         why: reason.into(),
         matched: matched.into(),
-        firm: false,
+        approvable: Approvable::ByTool,
     }
 }
 

@@ -81,10 +81,14 @@ pub(super) fn adjust(call: &Call, found: Part) -> Part {
         return hazard.part(command);
     }
     match group(call) {
-        "adm" if call.verb == "adm must-gather" => Part {
-            firm: call.has_named(&["--image", "--image-stream", "--all-images"]),
-            ..needs_confirmation(command, MUST_GATHER, "must-gather")
-        },
+        "adm" if call.verb == "adm must-gather" => {
+            let gathers = needs_confirmation(command, MUST_GATHER, "must-gather");
+            if call.has_named(&["--image", "--image-stream", "--all-images"]) {
+                gathers.always_confirm()
+            } else {
+                gathers
+            }
+        }
         // an unknown subcommand is classified by its words
         "adm" if call.verb == "adm" => match keywords::classify_first(&call.words[1..]) {
             Keyword::Destroys(word) => destructive(command, &word),

@@ -1,8 +1,8 @@
 //! Classifies one command by its tool's catalog entry and the approved list.
 
-use super::{dispatch, overrides};
+use super::{approvals, dispatch, overrides, publish};
 use crate::{
-    journal::{Approval, Registry},
+    journal::Registry,
     redbutton::{
         Tier,
         command::{
@@ -10,11 +10,12 @@ use crate::{
             catalog::{
                 find_tool,
                 invocation::Call,
+                is_kubectl,
                 keywords::{self, Keyword},
                 scope::destructive_tier,
                 tool,
             },
-            verdict::{Part, Verdict, allowed, destructive, needs_confirmation, part},
+            verdict::{Approvable, Part, Verdict, allowed, destructive, needs_confirmation, part},
             words::joined,
         },
     },
@@ -33,7 +34,14 @@ pub(in crate::redbutton::command) fn classify(
             Some(tool) => by_catalog(tool, name, arguments, &command),
             None => unknown_tool(name, arguments, &command),
         });
-    apply_approvals(found, name, words, registry)
+    let found = match publish::sent_file(name, arguments) {
+        Some(file) => Part {
+            tier: found.tier.max(Tier::Disrupt),
+            ..found.beyond_approval(format!("it publishes {file}"))
+        },
+        None => found,
+    };
+    approvals::apply(found, name, words, registry)
 }
 
 fn by_catalog(tool: &'static tool::Tool, name: &str, arguments: &[Word], command: &str) -> Part {
@@ -62,11 +70,23 @@ fn by_catalog(tool: &'static tool::Tool, name: &str, arguments: &[Word], command
         };
         Part {
             tier,
-            firm: tool.always_confirms(&call.words),
+            approvable: if tool.always_confirms(&call.words) {
+                Approvable::ByVerb
+            } else {
+                Approvable::ByTool
+            },
             ..needs_confirmation(command, &reason, &matched)
         }
     };
-    overrides::adjust(&call, found)
+    let found = overrides::adjust(&call, found);
+    match call.ignored_dry_run_flag() {
+        // Whoever typed it expects no change.
+        Some(flag) if found.tier > Tier::Observe => {
+            let why = format!("{}, and {name} may ignore `{flag}` here", found.why);
+            found.beyond_approval(why)
+        }
+        Some(_) | None => found,
+    }
 }
 
 /// Classifies an unknown verb of a known tool by its first keyword.
@@ -74,7 +94,10 @@ fn unknown_verb(call: &Call, command: &str, matched: &str) -> Part {
     let first = &call.words[..call.words.len().min(4)];
     match keywords::classify_first(first) {
         Keyword::Destroys(word) => destructive(command, &word),
-        Keyword::Reads(word) if !call.dynamic_verb && !call.has_changing_flag() => {
+        // A plugin of kubectl can do anything under any name.
+        Keyword::Reads(word)
+            if !call.dynamic_verb && !call.has_changing_flag() && !is_kubectl(call.name) =>
+        {
             allowed(command, &word)
         }
         _ => needs_confirmation(command, &format!("`{matched}` is not known"), "").always_confirm(),
@@ -95,50 +118,6 @@ fn unknown_tool(name: &str, arguments: &[Word], command: &str) -> Part {
     match keyword {
         Some(word) => destructive(command, &word),
         None => needs_confirmation(command, &format!("`{name}` is not known"), ""),
-    }
-}
-
-/// Applies the approved list. It never changes a destructive verdict.
-fn apply_approvals(found: Part, name: &str, words: &[Word], registry: &Registry) -> Part {
-    if found.verdict == Verdict::Destructive {
-        return found;
-    }
-    let plain: Vec<&str> = words.iter().map(|word| word.text.as_str()).collect();
-    let values: &[String] = find_tool(name).map_or(&[], |tool| &tool.values);
-    let Some((approval, entry)) = registry.look_up(name, &plain, values) else {
-        return found;
-    };
-    let needs_confirm = found.verdict == Verdict::Ask;
-    // a word that is expanded at run time may not be the approved verb
-    let has_dynamic_verb = words.get(1).is_some_and(|word| word.dynamic);
-    let whole_tool = entry.split(' ').nth(1) == Some("*");
-    let approved = match approval {
-        Approval::Pending if found.tier > Tier::Observe => {
-            return Part {
-                verdict: Verdict::Ask,
-                why: format!("`{entry}` always needs a confirmation"),
-                matched: entry,
-                ..found
-            };
-        }
-        Approval::Pending => false,
-        Approval::Approved => {
-            needs_confirm
-                && found.tier < Tier::Destroy
-                && !has_dynamic_verb
-                && !(found.firm && whole_tool)
-        }
-        Approval::Exact => needs_confirm && found.tier <= Tier::Nudge,
-    };
-    if approved {
-        Part {
-            verdict: Verdict::Allowed,
-            why: format!("{}, and is on the list of approved commands", found.why),
-            matched: entry,
-            ..found
-        }
-    } else {
-        found
     }
 }
 

@@ -171,12 +171,21 @@ pub(in crate::redbutton::command) fn api(arguments: &[Word], command: &str) -> O
         && !upper.contains("=@")
         && arguments.iter().all(|word| !word.dynamic);
     let sends = list.iter().any(|word| {
-        matches!(
-            *word,
-            "-X" | "--method" | "-f" | "-F" | "--field" | "--raw-field" | "--input"
-        ) || word.starts_with("--method=")
+        let flags = [
+            "-X",
+            "--method",
+            "-f",
+            "-F",
+            "--field",
+            "--raw-field",
+            "--input",
+        ];
+        flags.iter().any(|flag| word.starts_with(flag))
     });
-    Some(if query || !sends || upper.contains("-X GET") {
+    let is_get = ["-X GET", "-XGET", "--METHOD GET", "--METHOD=GET"]
+        .iter()
+        .any(|method| upper.contains(method));
+    Some(if query || !sends || is_get {
         allowed(command, "api")
     } else {
         needs_confirmation(command, "sends data", "api").always_confirm()
