@@ -86,7 +86,8 @@ impl Assessment {
 
     /// Whether a command may delete data, however mild its tier is.
     pub(crate) fn may_reach_data(judgement: &Judgement) -> bool {
-        let reached = reached_by(judgement, &Inventory::new(), Context::Any);
+        let mut reached = reached_by(judgement, &Inventory::new(), Context::Any);
+        reached.here.retain(|(extent, _)| !extent.only_names_pvcs());
         reached.anywhere || reached.depends_on_cluster()
     }
 

@@ -120,7 +120,9 @@ impl TypedCommand {
             pvcs if assessment.push().is_some() => {
                 format!("Push to Git, which can delete {}", counted(pvcs, "PVC"))
             }
-            pvcs if pvcs == emptied => format!("Remove files of {}", counted(pvcs, "PVC")),
+            pvcs if pvcs == emptied => {
+                format!("Remove or overwrite files of {}", counted(pvcs, "PVC"))
+            }
             pvcs => format!("Run a command that can delete {}", counted(pvcs, "PVC")),
         };
         let mut impact = verdict_lines(judgement);

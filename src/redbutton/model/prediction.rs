@@ -170,7 +170,7 @@ impl Predicted {
                 };
                 (Caution, text, "lose their ephemeral PVCs")
             }
-            Prediction::LosesFiles => (Loss, format!("it can remove files of {name}, whatever the reclaim policy"), ""),
+            Prediction::LosesFiles => (Loss, format!("it can remove or overwrite files of {name}, whatever the reclaim policy"), ""),
             Prediction::Unbound => (Caution, "the data stays. A new PVC of this name is Pending, and its pods cannot start, until you rebind the volume".into(), "keep their data, and are Pending if they are created again, until you rebind their volumes"),
             Prediction::Pruned => {
                 let line = ImpactLine::new(Loss, format!("this deletes {name}, which is no longer in Git"));

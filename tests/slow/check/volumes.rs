@@ -541,6 +541,31 @@ fn a_script_needs_the_override_once_keeping_has_failed_unless_the_guard_holds() 
 }
 
 #[test]
+fn unread_manifests_promise_nothing_and_need_the_override_if_they_could_free_a_volume() {
+    for (choice, is_guarded) in [(&KEEP[..], false), (&GUARD, true)] {
+        let Some(site) = Site::after(choice) else {
+            return;
+        };
+        let line = "oc get pv -o yaml | sed s/Retain/Delete/ | oc apply -f -";
+        site.lab.succeed(PROGRAM, &KEEP);
+        site.remove_notes();
+        site.lab.succeed("git", &["push", "--no-verify"]);
+        site.until(&site.pv, |pv| pv["status"]["phase"] == "Released");
+        let explained = site.explain(line);
+        let impact = explained["impact"].to_string();
+        assert!(!impact.contains("stay"), "{impact}");
+        assert_eq!(
+            [
+                explained["override_required"] == true,
+                impact.contains("PVC forgejo/notes had")
+            ],
+            [!is_guarded; 2],
+            "{explained:#}"
+        );
+    }
+}
+
+#[test]
 fn an_approved_write_asks_where_the_pvcs_cannot_be_read() {
     let Some(lab) = Lab::start("none") else {
         return;

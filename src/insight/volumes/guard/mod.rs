@@ -6,8 +6,11 @@ pub(crate) mod refusal;
 
 use serde_json::Value;
 
-use super::keeping::{bound_pvc, is_kept, temporary_use};
-use crate::{domain::Key, inventory::Inventory};
+use super::keeping::{KEPT_FROM, bound_pvc, is_configured_out, is_kept, opts_out, temporary_use};
+use crate::{
+    domain::{Key, Volume},
+    inventory::Inventory,
+};
 
 pub(crate) use policies::{PROBE_GRACE_SECONDS, PROBE_PV, manifests};
 
@@ -82,6 +85,16 @@ impl Guard {
 pub(crate) fn holds(inventory: &Inventory) -> bool {
     let read = Guard::of(inventory).is_holding();
     read.unwrap_or(inventory.keeping().guard_held)
+}
+
+/// Whether the guard refuses to take Retain from a PV, which it does for those that keeping has changed.
+pub(crate) fn keeps_retain_of(inventory: &Inventory, pv: &Volume) -> bool {
+    let exclusions = &inventory.keeping().exclusions;
+    let is_covered =
+        |(pvc, _): &(Key, _)| !opts_out(&pv.meta) && !is_configured_out(pv, pvc, exclusions);
+    holds(inventory)
+        && pv.meta.annotations.has(KEPT_FROM)
+        && pv.claim.as_ref().is_some_and(is_covered)
 }
 
 /// The PVC on which to try the guard. The server reads the PVs from a cache, which is most likely to lack

@@ -83,7 +83,7 @@ pub(crate) fn managing_app(pv: &Meta) -> Option<&str> {
         .or(label.filter(|_| !is_from_elsewhere).map(|app| &**app))
 }
 
-fn opts_out(meta: &Meta) -> bool {
+pub(super) fn opts_out(meta: &Meta) -> bool {
     meta.annotations.is(KEEP, "false") || meta.labels.is(KEEP, "false")
 }
 
@@ -101,20 +101,23 @@ pub(crate) fn why_left_alone(
     pvc: &Claim,
     exclusions: &Exclusions,
 ) -> Option<LeftAlone> {
-    let matches = |patterns: &[String], text: &str| {
-        patterns.iter().any(|pattern| glob_matches(pattern, text))
-    };
     if let Some(purpose) = temporary_use(pvc) {
         Some(LeftAlone::Temporary(purpose))
     } else if opts_out(&pv.meta) || opts_out(&pvc.meta) {
         Some(LeftAlone::Excluded("redbutton.io/keep=false"))
-    } else if matches(&exclusions.pvcs, &pvc.meta.key.to_string())
-        || matches(&exclusions.classes, &pv.class)
-    {
+    } else if is_configured_out(pv, &pvc.meta.key, exclusions) {
         Some(LeftAlone::Excluded("the configuration"))
     } else {
         managing_app(&pv.meta).map(|app| LeftAlone::InGit(app.into()))
     }
+}
+
+/// Whether the configuration excludes a PV or its PVC.
+pub(super) fn is_configured_out(pv: &Volume, pvc: &Key, exclusions: &Exclusions) -> bool {
+    let matches = |patterns: &[String], text: &str| {
+        patterns.iter().any(|pattern| glob_matches(pattern, text))
+    };
+    matches(&exclusions.pvcs, &pvc.to_string()) || matches(&exclusions.classes, &pv.class)
 }
 
 /// The bound volumes of a cluster, by whether they are kept.

@@ -99,6 +99,8 @@ pub(super) struct RemoteExec {
     pub ssh: Vec<String>,
     /// ssh options that run a local program.
     pub ssh_programs: Vec<String>,
+    /// Programs that destroy no stored data, even where they are destructive.
+    pub spare_data: Vec<String>,
     /// Read-only Ansible modules.
     pub ansible_reads: Vec<String>,
 }

@@ -1,6 +1,7 @@
 //! The recursive classifier. It visits every simple command in a line, and every command nested in
 //! one.
 
+mod approvals;
 mod dispatch;
 mod env_prefix;
 mod find;
@@ -8,6 +9,7 @@ mod git;
 mod kubernetes;
 mod manifest;
 mod overrides;
+mod publish;
 pub(super) mod remote_exec;
 mod scripts;
 mod secret_output;
@@ -102,8 +104,8 @@ pub(super) struct Classifier<'r> {
     values: Values,
     /// `None` unless they are asked for.
     changing: Option<Vec<ChangingCommand>>,
-    /// The words of each command that it has come to, including wrappers.
-    visited: Vec<Vec<Word>>,
+    /// Each command that it has come to, including wrappers.
+    visited: Vec<Simple>,
     /// Whether the catalog lacks the tool or the verb of the last command.
     is_last_unknown: bool,
 }
@@ -218,6 +220,10 @@ impl<'r> Classifier<'r> {
         let words = strip_syntax(&simple.words);
         let before = &simple.words[..simple.words.len() - words.len()];
         env_prefix::check_assignments(self, before);
+        self.visited.push(Simple {
+            words: words.to_vec(),
+            ..simple.clone()
+        });
         let mark = self.mark();
         self.classify_program(words, simple);
         if let Some(changing) = &mut self.changing {
@@ -241,7 +247,6 @@ impl<'r> Classifier<'r> {
             return;
         }
         let name = base_name(&first.text);
-        self.visited.push(words.to_vec());
         self.is_last_unknown = false;
         env_prefix::check_array_index(self, name, words);
         let input = simple.input.as_deref();
@@ -249,6 +254,8 @@ impl<'r> Classifier<'r> {
             .extend(input.and_then(|input| kubernetes::with_stdin(words, input)));
         if wrappers::unwrap(self, name, words, simple) {
             stdin::classify_wrapped_input(self, words, simple);
+            self.parts
+                .extend(approvals::of_wrapper(name, words, self.registry));
             return;
         }
         self.is_last_unknown = tool::is_unknown(name, words);
@@ -315,16 +322,21 @@ fn is_dynamic_program(first: &Word) -> bool {
     braces || (first.dynamic && !matches!(first.text.as_str(), "[" | "[["))
 }
 
-/// Returns the words of a command and of all that it runs, such as the commands of `sh -c`.
-pub(super) fn simple_commands(words: &[Word], input: Option<String>) -> Vec<Vec<Word>> {
+/// A command with all that it runs, such as the commands of `sh -c`.
+pub(super) struct Unwrapped {
+    /// In their order, each after its wrapper.
+    pub commands: Vec<Simple>,
+    pub parts: Vec<Part>,
+}
+
+pub(super) fn unwrap(command: &Simple) -> Unwrapped {
     let registry = Registry::default();
     let mut classifier = Classifier::new(&registry);
-    classifier.classify_command(&Simple {
-        words: words.to_vec(),
-        input,
-        ..Simple::default()
-    });
-    classifier.visited
+    classifier.classify_command(command);
+    Unwrapped {
+        commands: classifier.visited,
+        parts: classifier.parts,
+    }
 }
 
 /// Whether the catalog lacks the tool or the verb of a command.

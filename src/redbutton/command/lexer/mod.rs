@@ -38,6 +38,8 @@ impl Word {
 pub struct Redirect {
     /// Whether the redirection writes rather than reads.
     pub writes: bool,
+    /// Whether it writes after the end of the file, as `>>` does.
+    pub appends: bool,
     /// The file, or a descriptor such as `&1`.
     pub target: Word,
 }
@@ -89,8 +91,8 @@ struct Lexer {
     word: Word,
     /// Whether a word has begun.
     in_word: bool,
-    /// Set if the next word is the target of a redirection; `true` if the redirection writes.
-    redirect: Option<bool>,
+    /// The redirection whose target is the next word.
+    redirect: Option<Redirect>,
     /// The next word is a here-string.
     here_string: bool,
     /// Here-documents whose bodies start on the next line.
@@ -183,9 +185,9 @@ impl Lexer {
             return;
         }
         match self.redirect.take() {
-            Some(writes) => self.simple.redirects.push(Redirect {
-                writes,
+            Some(redirect) => self.simple.redirects.push(Redirect {
                 target: word,
+                ..redirect
             }),
             None => {
                 self.simple.words.push(word);
@@ -267,11 +269,13 @@ impl Lexer {
         if matches!(self.peek(1), Some('>')) {
             self.end_word();
             self.line.shell = true;
-            self.redirect = Some(true);
-            self.pos += 2;
-            if self.peek(0) == Some('>') {
-                self.pos += 1;
-            }
+            let appends = self.peek(2) == Some('>');
+            self.pos += 2 + usize::from(appends);
+            self.redirect = Some(Redirect {
+                writes: true,
+                appends,
+                target: Word::default(),
+            });
         } else {
             let width = usize::from(self.peek(1) == Some('&')) + 1;
             self.operator(width, false);
@@ -309,6 +313,7 @@ impl Lexer {
         }
         self.pos += 1;
         let mut writes = c == '>';
+        let appends = writes && self.peek(0) == Some('>');
         while let Some(next @ ('>' | '<' | '|' | '&')) = self.peek(0) {
             writes |= next == '>';
             if next == '&' {
@@ -329,7 +334,11 @@ impl Lexer {
             }
             self.pos += 1;
         }
-        self.redirect = Some(writes);
+        self.redirect = Some(Redirect {
+            writes,
+            appends,
+            target: Word::default(),
+        });
     }
 
     fn comment(&mut self) {

@@ -9,9 +9,9 @@ mod line;
 use std::path::PathBuf;
 
 use super::{
-    Judgement, Part, Verdict, Word,
+    Judgement, Part, Simple, Verdict, Word,
     catalog::{cluster_tool, find_tool, invocation::Call},
-    classify::{is_unknown, remote_exec::exec_command},
+    classify::{is_unknown, remote_exec::exec_command, unwrap},
     lex,
     words::{base_name, joined, texts},
 };
@@ -182,8 +182,47 @@ pub(super) fn commands(judgement: &Judgement, context: Context<'_>) -> Vec<Comma
     commands
 }
 
-/// Returns the commands of a line that run something in a pod, each with the words that it runs.
-pub(super) fn execs(judgement: &Judgement, context: Context<'_>) -> Vec<(Command, Vec<Word>)> {
+/// A call of kubectl that works on the files of a container or a node.
+pub(super) struct PodCall {
+    /// The call without the command that it runs.
+    pub call: Command,
+    /// That command. It has no words for a copy or a shell.
+    pub inner: Simple,
+}
+
+impl PodCall {
+    fn new(simple: &Simple, worst: &Part, context: Context<'_>, has_shell: bool) -> Option<Self> {
+        let words = &simple.words;
+        let whole = Command::new(words, worst, context, has_shell)?;
+        let whole = whole.call().filter(|call| call.name == "kubectl")?;
+        let verb = *whole.words.first()?;
+        let inner = match verb {
+            "exec" | "rsh" | "debug" => {
+                let at = texts(words).position(|word| word == verb)?;
+                exec_command("kubectl", verb, &words[at + 1..])
+            }
+            "cp" | "rsync" => Vec::new(),
+            _ => return None,
+        };
+        let call = Command::new(
+            &words[..words.len() - inner.len()],
+            worst,
+            context,
+            has_shell,
+        )?;
+        (!call.call()?.shows_help()).then(|| Self {
+            call,
+            inner: Simple {
+                words: inner,
+                input: simple.input.clone(),
+                ..Simple::default()
+            },
+        })
+    }
+}
+
+/// Returns such calls of a line. Those behind `ssh`, `xargs` or a substitution may go to any cluster.
+pub(super) fn pod_calls(judgement: &Judgement, context: Context<'_>) -> Vec<PodCall> {
     let worst = judgement.parts.iter().max_by_key(|part| part.tier);
     let Some(worst) = worst.filter(|part| part.tier > Tier::Observe) else {
         return Vec::new();
@@ -194,24 +233,34 @@ pub(super) fn execs(judgement: &Judgement, context: Context<'_>) -> Vec<(Command
         .iter()
         .map(|it| take_part(&mut parts, it))
         .collect();
-    let exec = |(index, statement): (usize, &Statement)| {
-        let words = &statement.words;
-        let verb = texts(words).position(|it| matches!(it, "exec" | "rsh"))?;
-        let inner = exec_command("kubectl", "exec", &words[verb + 1..]);
-        let mut command = Command::new(
-            &words[..words.len() - inner.len()],
-            worst,
-            context,
-            statement.has_shell,
-        )?;
-        let is_exec = command.is_kubectl()
-            && matches!(command.call()?.words.first(), Some(&("exec" | "rsh")));
-        let state = line::state_before(&statements, &own_parts, index);
-        command.is_here &= state.keeps_context;
-        command.stdin = line::stdin(&statements, index);
-        is_exec.then_some((command, inner))
-    };
-    statements.iter().enumerate().filter_map(exec).collect()
+    let substitutions = lex(&judgement.line).nested.into_iter();
+    let mut wrappers: Vec<Simple> = substitutions.flat_map(|line| lex(&line).commands).collect();
+    let mut calls = Vec::new();
+    for (index, statement) in statements.iter().enumerate() {
+        let simple = Simple {
+            words: statement.words.clone(),
+            input: match line::stdin(&statements, index) {
+                Stdin::Text(text) => Some(text),
+                _ => None,
+            },
+            ..Simple::default()
+        };
+        match PodCall::new(&simple, worst, context, statement.has_shell) {
+            Some(mut found) => {
+                found.call.is_here &=
+                    line::state_before(&statements, &own_parts, index).keeps_context;
+                calls.push(found);
+            }
+            None => wrappers.push(simple),
+        }
+    }
+    for simple in wrappers.iter().flat_map(|wrapper| unwrap(wrapper).commands) {
+        if let Some(mut found) = PodCall::new(&simple, worst, context, true) {
+            found.call.is_here = false;
+            calls.push(found);
+        }
+    }
+    calls
 }
 
 /// Returns the calls of cluster clients that are judged by the command which they carry, as `exec` and

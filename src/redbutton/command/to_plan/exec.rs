@@ -1,154 +1,132 @@
-//! Finds the files that `oc exec`, `oc rsh` and `oc rsync --delete` remove in a container.
+//! Finds what `oc exec`, `rsh`, `debug`, `cp` and `rsync` reach in a container or on a node.
 
 use std::path::{Path, PathBuf};
 
-use super::extent::{Reached, has_flag, scope};
+use super::{
+    destroyed_paths::{destroyed_by, known_part},
+    extent::{Reached, has_flag, scope},
+};
 use crate::{
     domain::{Kind, ObjectRef},
     inventory::Inventory,
     redbutton::{
+        Tier,
         command::{
-            Judgement, Word,
+            Judgement,
             catalog::invocation::Call,
-            classify::simple_commands,
-            normalize::{Command, Context, Stdin, execs},
-            words::{base_name, texts},
+            classify::unwrap,
+            normalize::{Context, PodCall, pod_calls},
         },
-        planner::impact::{files::RemovedFiles, ownership::EVERY_NAME, reach::Extent},
+        planner::impact::{files::FileAccess, ownership::EVERY_NAME, reach::Extent},
     },
 };
 
-pub(super) fn add_removed_files(
+/// What one call changes, by its words alone.
+struct Write<'w> {
+    /// `NAME` or `KIND/NAME`. `None` if files or a selector name it.
+    object: Option<&'w str>,
+    /// The namespace in `NAMESPACE/POD:PATH`.
+    namespace: Option<&'w str>,
+    destroyed: Vec<PathBuf>,
+}
+
+pub(super) fn add_files(
     line: &mut Reached,
     judgement: &Judgement,
     inventory: &Inventory,
     context: Context<'_>,
 ) {
-    for (command, inner) in execs(judgement, context) {
-        let input = match &command.stdin {
-            Stdin::Text(text) => Some(text.clone()),
-            _ => None,
+    for found in pod_calls(judgement, context) {
+        let Some(call) = found.call.call() else {
+            continue;
         };
-        let paths = removed_paths(&simple_commands(&inner, input));
-        if paths.is_empty() {
+        let Some(write) = Write::of(&found, &call) else {
+            continue;
+        };
+        if !found.call.is_here {
+            line.anywhere |= !write.destroyed.is_empty();
             continue;
         }
-
-        let Some(call) = command.call().filter(|_| command.is_here) else {
-            line.anywhere = true;
-            continue;
-        };
+        // `debug` adds a container of its own, which sees the files of its target
+        let container = call.values("--target", "--target");
+        let container = container.chain(call.values("-c", "--container")).next();
         let is_literal =
-            !(command.is_expanded && command.arguments.iter().any(|word| word.dynamic));
-        let named = match call.words.get(1).filter(|_| is_literal) {
-            Some(name) if name.contains('/') => scope(&call).objects(&[name], inventory),
-            Some(name) => scope(&call).objects(&["pod", name], inventory),
-            None => None,
+            !(found.call.is_expanded && found.call.arguments.iter().any(|word| word.dynamic));
+        let named = if is_literal {
+            write.objects(&call, inventory)
+        } else {
+            None
         };
-        let any_pod = || vec![ObjectRef::new(Kind::Pod.as_str(), "", EVERY_NAME)];
-        for object in named.unwrap_or_else(any_pod) {
-            line.add(Extent::Files(RemovedFiles {
+        for object in named.unwrap_or_else(|| vec![write.any_object()]) {
+            line.add(Extent::Files(FileAccess {
                 object,
-                container: call.values("-c", "--container").last().map(Into::into),
-                paths: paths.clone(),
+                container: container.map(Into::into),
+                destroyed: write.destroyed.clone(),
             }));
         }
     }
 }
 
-/// Returns the files that `oc rsync --delete` removes from the directory that it copies into.
-pub(super) fn synced_files(
-    command: &Command,
-    call: &Call,
-    inventory: &Inventory,
-) -> Option<Extent> {
-    let ["rsync", _, destination] = call.words[..] else {
-        return None;
-    };
-    if !has_flag(call, &["--delete"]) {
-        return None;
+impl<'w> Write<'w> {
+    /// Returns `None` for a call that is known only to read there.
+    fn of(found: &PodCall, call: &Call<'w>) -> Option<Self> {
+        if let ["cp" | "rsync", source, destination, ..] = call.words[..] {
+            return Self::of_copy(call, source, destination);
+        }
+        let inner = unwrap(&found.inner);
+        let is_shell = found.inner.words.is_empty();
+        let changes = inner.parts.iter().any(|part| part.tier > Tier::Observe);
+        (is_shell || changes).then(|| Self {
+            object: call.words.get(1).copied(),
+            namespace: None,
+            destroyed: destroyed_by(&inner),
+        })
     }
-    let (pod, path) = destination.split_once(':')?;
-    let name = pod.rsplit('/').next().unwrap_or(pod);
-    let object = if command.is_literal {
-        scope(call).object(Kind::Pod.as_str(), name, inventory)
-    } else {
-        ObjectRef::new(Kind::Pod.as_str(), "", EVERY_NAME)
-    };
-    Some(Extent::Files(RemovedFiles {
-        object,
-        container: call.values("-c", "--container").last().map(Into::into),
-        paths: vec![known_part(Path::new(""), path)],
-    }))
-}
 
-/// Returns the paths that commands remove or empty. One that is not known is `/`.
-fn removed_paths(commands: &[Vec<Word>]) -> Vec<PathBuf> {
-    let (mut directory, mut paths) = (PathBuf::new(), Vec::new());
-    // where the last `find` looks, which is where its `{}` and its output lie
-    let mut found: Vec<&str> = vec!["/"];
-    for command in commands {
-        let words: Vec<&str> = texts(command).collect();
-        let Some((program, arguments)) = words.split_first() else {
-            continue;
+    /// Whether a file is there already is not known, so a copy counts as overwriting one.
+    fn of_copy(call: &Call<'w>, source: &str, destination: &'w str) -> Option<Self> {
+        let (pod, path) = match destination.split_once(':') {
+            Some(remote) => remote,
+            None if destination.contains(['$', '`']) && !source.contains(':') => (destination, "/"),
+            None => return None,
         };
-        let is_size =
-            |at: usize| base_name(program) != "rm" && matches!(words[at], "-s" | "--size" | "-n");
-        let operands = arguments
-            .iter()
-            .enumerate()
-            .filter(|(at, word)| !word.starts_with('-') && **word != "{}" && !is_size(*at));
-        let operands: Vec<&str> = operands.map(|(_, word)| *word).collect();
-        let removed = match base_name(program) {
-            "cd" => {
-                directory = match operands.first() {
-                    Some(to) if !to.contains(['$', '`', '~']) => directory.join(to),
-                    _ => "$".into(),
-                };
-                continue;
-            }
-            "find" => {
-                found = arguments
-                    .iter()
-                    .copied()
-                    .take_while(|it| !it.starts_with(['-', '(', '!']))
-                    .collect();
-                if found.is_empty() {
-                    found.push("/");
-                }
-                if !arguments.contains(&"-delete") {
-                    continue;
-                }
-                found.clone()
-            }
-            "rm" | "unlink" | "shred" | "truncate" if operands.is_empty() => found.clone(),
-            "rm" | "unlink" | "shred" | "truncate" | "wipefs" | "blkdiscard" => operands,
-            "dd" => operands
-                .iter()
-                .filter_map(|it| it.strip_prefix("of="))
-                .collect(),
-            "rsync" if arguments.iter().any(|it| it.starts_with("--del")) => {
-                Vec::from_iter(operands.last().copied())
-            }
-            name if name.starts_with("mkfs") => operands,
-            _ => continue,
+        let (namespace, pod) = match pod.split_once('/') {
+            Some((namespace, name)) if call.verb == "cp" => (Some(namespace), name),
+            Some(_) | None => (None, pod),
         };
-        paths.extend(removed.into_iter().map(|path| known_part(&directory, path)));
+        // Into a directory, only the entries with the source's name are replaced.
+        let name = Path::new(source).file_name().unwrap_or_default();
+        let is_named =
+            path.ends_with('/') && !source.ends_with(['/', '.']) && !has_flag(call, &["--delete"]);
+        let path = if is_named {
+            format!("{path}{}", name.display())
+        } else {
+            path.to_owned()
+        };
+        Some(Self {
+            object: Some(pod),
+            namespace,
+            destroyed: vec![known_part(Path::new(""), &path)],
+        })
     }
-    paths
-}
 
-/// Returns a path up to the first segment that a shell fills in by other means than `*`.
-fn known_part(directory: &Path, path: &str) -> PathBuf {
-    const FILLED_IN: [char; 6] = ['$', '`', '~', '?', '[', '{'];
-    let whole = directory.join(path);
-    let known: PathBuf = whole
-        .iter()
-        .take_while(|it| !it.to_string_lossy().contains(FILLED_IN))
-        .collect();
-    if path.starts_with(FILLED_IN) || known.as_os_str().is_empty() {
-        "/".into()
-    } else {
-        known
+    fn objects(&self, call: &Call<'w>, inventory: &Inventory) -> Option<Vec<ObjectRef>> {
+        let mut scope = scope(call);
+        scope.namespace = self.namespace.or(scope.namespace);
+        match self.object? {
+            _ if has_flag(call, &["--filename"]) => None,
+            name if name.contains('/') => scope.objects(&[name], inventory),
+            name => scope.objects(&["pod", name], inventory),
+        }
+    }
+
+    /// Stands for its object if that is in a variable or a file.
+    fn any_object(&self) -> ObjectRef {
+        let named = self.object.and_then(|object| object.split_once('/'));
+        let kind = match named.and_then(|(kind, _)| Kind::typed(kind)) {
+            Some(Kind::Node) => Kind::Node,
+            Some(_) | None => Kind::Pod,
+        };
+        ObjectRef::new(kind.as_str(), "", EVERY_NAME)
     }
 }

@@ -128,7 +128,9 @@ pub(in crate::redbutton::command) fn reached_by(
         line.relabels |= own.relabels;
         line.widens_deletions |= own.widens_deletions;
     }
-    super::exec::add_removed_files(&mut line, judgement, inventory, context);
+    if !judgement.is_inspection {
+        super::exec::add_files(&mut line, judgement, inventory, context);
+    }
     line
 }
 

@@ -76,10 +76,6 @@ pub(super) fn of(
                 own.add(Extent::Pods(workload));
             }
         }
-        ["rsync", ..] => {
-            let files = super::exec::synced_files(command, call, inventory);
-            own.here.extend(files.map(|extent| (extent, Vec::new())));
-        }
         // a plugin
         _ if deletes_data(command, call) => own.add(any_object()),
         // its scope is all that is known
@@ -228,6 +224,7 @@ fn of_changes(
             "create" => own
                 .unknown
                 .push(Unknown::confirmed("its manifests cannot be read here")),
+            "apply" | "replace" => own.add(Extent::Manifests),
             _ => own.add(Extent::Anything),
         };
     };

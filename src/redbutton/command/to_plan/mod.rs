@@ -2,6 +2,7 @@
 
 mod argocd;
 mod changes;
+mod destroyed_paths;
 mod exec;
 pub(super) mod extent;
 mod kubectl;

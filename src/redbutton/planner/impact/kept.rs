@@ -9,7 +9,7 @@ use super::{
     format::names,
 };
 use crate::{
-    domain::{Claim, Kind, Volume, counted},
+    domain::{Claim, Key, Kind, Volume, counted},
     insight::volumes::{
         backup::{BackupStatus, Coverage},
         guard,
@@ -254,6 +254,19 @@ pub(super) fn of_spared(plan: &mut OperationPlan, cx: &ImpactContext<'_>, pvc: &
     is_spared
 }
 
+/// Adds the PVCs whose PV has Retain, without a line that promises that their data stays. Returns them.
+pub(super) fn spare_retained<'a>(plan: &mut OperationPlan, cx: &ImpactContext<'a>) -> Vec<&'a Key> {
+    let kept = cx.inventory.volumes.iter().filter(|pv| is_kept(pv));
+    let pvcs = kept.filter_map(|pv| bound_pvc(cx.inventory, pv));
+    let lasting = pvcs.filter(|pvc| temporary_use(pvc).is_none());
+    let mut keys = Vec::new();
+    for pvc in lasting {
+        plan.add_spared(staying(cx, pvc, Exposure::Kept));
+        keys.push(&pvc.meta.key);
+    }
+    keys
+}
+
 /// Whether the user has chosen to protect the volumes, by keeping or by the guard.
 pub(super) fn is_protecting(inventory: &Inventory) -> bool {
     inventory.keeps_volumes() || guard::holds(inventory)
@@ -346,8 +359,24 @@ pub(super) fn of_claim_ref_removed(plan: &mut OperationPlan, pvs: &[&Arc<Volume>
     }
 }
 
-/// Names the PVCs within the reach of a command whose data stays.
-pub(super) fn name_spared(plan: &mut OperationPlan) {
+/// Names the PVCs within the reach of a command whose data stays. That is not promised for a command
+/// that `may_take_retain`.
+pub(super) fn name_spared(plan: &mut OperationPlan, may_take_retain: bool) {
+    if may_take_retain {
+        let keys: Vec<String> = plan
+            .spared_pvcs()
+            .map(|spared| spared.pvc.to_string())
+            .collect();
+        if !keys.is_empty() {
+            let text = format!(
+                "what it does to {}: its manifests cannot be read here, and may change a PV. Within reach: {}",
+                counted(keys.len(), "PVC"),
+                names(&keys)
+            );
+            plan.add_impact(ImpactLevel::Unknown, text);
+        }
+        return;
+    }
     for (exposure, noun, fate) in [
         (Exposure::Kept, "kept PVC", "and can be brought back"),
         (

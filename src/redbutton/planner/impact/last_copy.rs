@@ -7,8 +7,8 @@ use crate::{
     redbutton::{DataAtRisk, ImpactLevel, OperationPlan},
 };
 
-/// Names the volumes whose every backup is deleted. Where the backup is all that is left of the data,
-/// the override is needed. Call it after the deleted PVCs were added.
+/// Names the volumes whose every backup is deleted, which needs the override: even of a PVC that
+/// exists, a backup may hold the only copy of a file. Call it after the deleted PVCs were added.
 pub(in crate::redbutton::planner) fn of(plan: &mut OperationPlan, cx: &ImpactContext<'_>) {
     if !cx.deletion.may_include_backups() {
         return;
@@ -32,6 +32,7 @@ pub(in crate::redbutton::planner) fn of(plan: &mut OperationPlan, cx: &ImpactCon
             (None, None) if !lost.is_known => "is not known",
             (None, None) => missing,
             (None, Some(_)) => {
+                plan.require_override(DataAtRisk::Lost);
                 let text = format!("{volume} loses its only backup: {copies}");
                 plan.add_impact(ImpactLevel::Loss, text);
                 continue;

@@ -7,7 +7,7 @@ use super::{
     argocd,
     cascade::{self, are_pvcs_read},
     context::ImpactContext,
-    files::RemovedFiles,
+    files::FileAccess,
     format::names,
     kept, operators,
     ownership::Deletion,
@@ -25,7 +25,8 @@ use crate::{
         graph::Graph,
         volumes::{
             backup::{self, BackupStatus, Backups},
-            keeping::temporary_use,
+            guard,
+            keeping::{former_backup, former_temporary_use, is_kept, temporary_use},
             operators::Destruction,
         },
     },
@@ -72,12 +73,14 @@ pub(in crate::redbutton) enum Extent {
     Rollout(ObjectRef),
     /// The pods of an object, which a change of its spec may stop.
     Pods(ObjectRef),
-    /// Files in a container.
-    Files(RemovedFiles),
+    /// The files of a container or a node.
+    Files(FileAccess),
     /// An object and whatever depends on it.
     Dependents(ObjectRef),
     /// Any field of any object.
     Anything,
+    /// Whole objects that are not known, and so may be PVs.
+    Manifests,
     /// The reclaim policy of PVs.
     ReclaimPolicy,
     /// The PVC for which PVs are reserved.
@@ -91,6 +94,11 @@ pub(in crate::redbutton) enum Extent {
 impl Extent {
     pub(in crate::redbutton) const fn is_deletion(&self) -> bool {
         matches!(self, Self::Deleted(_) | Self::Backups)
+    }
+
+    /// Whether its PVCs are named in the dialog, and decide nothing.
+    pub(in crate::redbutton) const fn only_names_pvcs(&self) -> bool {
+        matches!(self, Self::Files(files) if files.destroyed.is_empty())
     }
 
     /// Whether it reaches no data except through a PVC that is already Terminating.
@@ -143,7 +151,10 @@ pub(in crate::redbutton) fn plan_reach(
     stopping::of_terminating(&mut out, cx);
     out.scopes.extend(scopes.iter().cloned());
     write_scope::add_pvcs(&mut out, cx);
-    kept::name_spared(&mut out);
+    let may_take_retain = extents
+        .iter()
+        .any(|(extent, _)| *extent == Extent::Manifests);
+    kept::name_spared(&mut out, may_take_retain);
     out.sort();
     out
 }
@@ -246,7 +257,12 @@ fn of_extent(
             may_set_policy,
         } => of_stateful_sets(plan, cx, namespace, *may_set_policy, arguments),
         Extent::Dependents(object) => of_dependents(plan, cx, object),
-        Extent::Anything => of_anything(plan, cx),
+        Extent::Anything => of_anything(plan, cx, &[]),
+        Extent::Manifests => {
+            let retained = kept::spare_retained(plan, cx);
+            of_anything(plan, cx, &retained);
+            of_released_volumes(plan, cx);
+        }
         Extent::ReclaimPolicy => {
             of_reclaim_policy(plan, cx, arguments);
             let pvs = named_or_all(cx.inventory.volumes.iter(), |pv| &pv.meta, arguments);
@@ -444,9 +460,9 @@ fn of_dependents(plan: &mut OperationPlan, cx: &ImpactContext<'_>, object: &Obje
     });
 }
 
-fn of_anything(plan: &mut OperationPlan, cx: &ImpactContext<'_>) {
-    of_pvcs(plan, cx, None, |_| true);
-    // every deleted PVC leaves a Released PV then, which would have any such command need the override
+/// `added` are the PVCs that the plan has already.
+fn of_anything(plan: &mut OperationPlan, cx: &ImpactContext<'_>, added: &[&Key]) {
+    of_pvcs(plan, cx, None, |pvc| !added.contains(&&pvc.meta.key));
     if kept::is_protecting(cx.inventory) {
         kept::rely_on_keeping(plan, cx.inventory);
     } else {
@@ -456,6 +472,35 @@ fn of_anything(plan: &mut OperationPlan, cx: &ImpactContext<'_>) {
     if plan.deletes_data() {
         let text = "which objects it changes: its manifests cannot be read here";
         plan.add_impact(ImpactLevel::Unknown, text);
+    }
+}
+
+/// A manifest can take Retain from a PV whose PVC is gone, which deletes its data at once.
+fn of_released_volumes(plan: &mut OperationPlan, cx: &ImpactContext<'_>) {
+    let inventory = cx.inventory;
+    if !kept::is_protecting(inventory) {
+        return;
+    }
+    if !inventory.is_listed(Kind::Volume.as_str()) {
+        return cascade::of_unread(plan, "PVs were not read");
+    }
+    let released = inventory.volumes.iter().filter(|pv| {
+        pv.phase == "Released"
+            && is_kept(pv)
+            && former_temporary_use(pv).is_none()
+            && !guard::keeps_retain_of(inventory, pv)
+    });
+    for pv in released {
+        let Some((pvc, _)) = &pv.claim else { continue };
+        let backup = former_backup(inventory, pv, cx.profile, cx.backups.now);
+        if backup.status != BackupStatus::Proven {
+            plan.require_override(DataAtRisk::Lost);
+            let text = format!(
+                "its manifests may take Retain from PV {}, which deletes the data that PVC {pvc} had. That has no proven backup. Apply them from a file to have them checked",
+                pv.meta.name()
+            );
+            plan.add_impact(ImpactLevel::Loss, text);
+        }
     }
 }
 

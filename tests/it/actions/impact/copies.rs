@@ -162,7 +162,7 @@ fn snapshots_with_one_driver_and_handle_are_one_copy() {
         "PVC db/data loses its only backup",
     );
     let objects = shared("Delete", "topolvm.io");
-    assert_explained(&objects, command, false, loss);
+    assert_explained(&objects, command, true, loss);
     assert_explained(
         &objects,
         DELETE_DB,
@@ -235,7 +235,7 @@ fn snapshots_that_a_backup_only_counts_may_be_last_copies() {
     assert_explained(
         &snapshots(),
         command,
-        false,
+        true,
         "media/data loses its only backup",
     );
     let text = "csiVolumeSnapshotsCompleted counts 1 snapshot of which the PVC is not known";
@@ -285,7 +285,7 @@ fn a_virtual_machine_snapshot_counts_as_the_copies_that_it_holds() {
             "kubectl delete vmsnapshotcontent held -n db",
         ] {
             let text = format!("PVC db/data loses its only backup: {title}");
-            assert_explained(&objects(), command, false, &text);
+            assert_explained(&objects(), command, true, &text);
             assert_explained(&gone(), command, true, "the last copy of its data");
         }
         let retain = json!({"spec": {"deletionPolicy": "Retain"}});

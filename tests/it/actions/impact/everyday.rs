@@ -384,11 +384,11 @@ fn one_command_of_a_line_can_delete_the_backup_that_another_relies_on() {
     );
     desk.assert_override(
         false,
-        &[pvc, copy, &format!("{pvc} && kubectl delete -f cm.yaml")],
+        &[pvc, &format!("{pvc} && kubectl delete -f cm.yaml")],
     );
     desk.assert_override(
         true,
-        &[&format!("{copy} && {pvc}"), &format!("{pvc}; {copy}")],
+        &[copy, &format!("{copy} && {pvc}"), &format!("{pvc}; {copy}")],
     );
 }
 

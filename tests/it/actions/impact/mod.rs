@@ -10,6 +10,7 @@ mod confirmation;
 mod copies;
 mod everyday;
 mod explain;
+mod files;
 mod first_view;
 mod openshift;
 mod operators;

@@ -238,15 +238,10 @@ fn read_only_mode_refuses_a_refresh_and_a_dry_run_sync() {
 }
 
 #[test]
-fn deleting_the_only_snapshot_names_its_pvc() {
+fn deleting_the_only_snapshot_needs_the_override() {
     let command = "kubectl delete volumesnapshot copy -n db";
     let saved = || with(volume(), [snapshot("copy", NOW)]);
-    assert_explained(
-        &saved(),
-        command,
-        false,
-        "PVC db/data loses its only backup",
-    );
+    assert_explained(&saved(), command, true, "PVC db/data loses its only backup");
     let gone = || {
         saved().patch(
             "PersistentVolumeClaim",

@@ -1,4 +1,4 @@
-//! What goes with a pod that stops, whether a new one can come, and files that are removed in it.
+//! What goes with a pod that stops, and whether a new one can come.
 
 use serde_json::{Value, json};
 
@@ -156,34 +156,6 @@ fn a_typed_deletion_ignores_pdbs_and_goes_on_after_a_failure() {
         "a delete ignores it",
         "the first failure",
     );
-}
-
-#[test]
-fn removing_files_of_a_pvc_falls_under_the_backup_rule_even_if_it_is_kept() {
-    let objects = web().patch(
-        "PersistentVolume",
-        json!({"spec": {"persistentVolumeReclaimPolicy": "Retain"}}),
-    );
-    for (rest, is_lost) in [
-        ("exec deploy/web -- rm -rf /srv/data", true),
-        ("exec web-1-a -- rm /srv/data/index.db", true),
-        ("exec web-1-a -- rm -rf /tmp/../srv", true),
-        ("rsh web-1-a rm -rf /srv/data/", true),
-        ("exec web-1-a -- sh -c 'rm -rf /s*/data/*'", true),
-        ("exec web-1-a -- sh -c 'cd /srv && rm -r data'", true),
-        ("exec web-1-a -- sh -c 'rm -rf $HOME/cache'", true),
-        ("exec web-1-a -- find /srv/data -mtime +3 -delete", true),
-        ("exec web-1-a -- truncate -s 0 /srv/data/log", true),
-        ("exec web-1-a -- rm -rf cache", true),
-        ("exec web-1-a -- rm -rf /srv/database", false),
-        ("exec web-1-a -- rm /srv/data/token/old", false),
-        ("exec web-1-a -- sh -c 'cd /tmp; rm -rf *'", false),
-        ("exec web-1-a -- find /tmp -exec rm {} +", false),
-        ("exec web-1-a -c proxy -- rm -rf /srv/data", false),
-        ("exec web-1-a -- ls /srv/data", false),
-    ] {
-        assert_loses_data(&objects, &format!("oc -n db {rest}"), is_lost);
-    }
 }
 
 #[test]
