@@ -19,7 +19,7 @@ pub(crate) use name::{fit_name, is_generated};
 const MAX_TEXT_BYTES: usize = 4096;
 
 /// Whether a character could move the cursor, change the writing direction, or be invisible.
-fn is_harmful(c: char) -> bool {
+pub(crate) fn is_harmful(c: char) -> bool {
     c.is_control()
         || matches!(c,
             '\u{200b}'..='\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2060}'..='\u{206f}' | '\u{feff}' | '\u{fff9}'..='\u{fffb}'

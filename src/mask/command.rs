@@ -21,6 +21,27 @@ pub(super) fn names_secret(line: &str) -> bool {
     })
 }
 
+/// Masks what `echo`, `printf` or a here-string gives to a command that writes a Secret.
+pub(super) fn mask_piped(line: &str) -> Cow<'_, str> {
+    static PIPED: LazyLock<Option<Regex>> = LazyLock::new(|| {
+        let word = r#"(?:[^\s'"\\|;&()]|\\.|'[^']*'|"(?:[^"\\]|\\.)*")+"#;
+        Regex::new(&format!(
+            r"(\b(?:echo|printf) +(?:-\w+ +)*)(?:{word} *)+?( *[|)>])|(<<< *){word}"
+        ))
+        .ok()
+    });
+    let reads_values = ["--from-file", "--from-env-file", "--from-literal", "--key"]
+        .iter()
+        .any(|flag| line.contains(flag));
+    let is_sealed = line.contains("kubeseal") && line.contains("--raw");
+    let is_for_secret = is_sealed || reads_values && names_secret(line);
+    match &*PIPED {
+        _ if !is_for_secret => line.into(),
+        Some(piped) => piped.replace_all(line, format!("${{1}}${{3}}{INLINE_MASK}${{2}}")),
+        None => MASK.into(),
+    }
+}
+
 /// Masks the secrets in each argument that is JSON or YAML, and the values of `set data`.
 pub(super) fn mask_bodies(line: &str) -> Cow<'_, str> {
     let Some(word) = &*WORD else {

@@ -81,6 +81,21 @@ impl LogMasker {
     }
 }
 
+/// Masks a whole log as the screen does, and keeps its lines.
+pub(crate) fn mask_log(log: &str) -> String {
+    let mut masker = LogMasker::default();
+    let plain = without_colours(log);
+    let by_line = |line: &str| match line.strip_suffix('\n') {
+        Some(line) => masker.mask(line) + "\n",
+        None => masker.mask(line),
+    };
+    // A key whose first line was cut off is recognized only as a whole.
+    mask_keeping_lines(&plain)
+        .split_inclusive('\n')
+        .map(by_line)
+        .collect()
+}
+
 /// Masks the secrets of a log that only an earlier line gives away, so that any line can then be
 /// masked by itself. It is much faster than masking all of the log, and keeps its lines.
 pub(crate) fn mask_across_lines(log: &str) -> Cow<'_, str> {

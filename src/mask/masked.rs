@@ -27,11 +27,12 @@ impl<'a> Masked<'a> {
         if !has_parts && Signs::of(line).is_empty() {
             return Self(line.to_owned().into());
         }
-        let line = masked(&command::mask_bodies(line));
+        let line = masked(&command::mask_bodies(&command::mask_piped(line)));
         Self(Masked::message(&line).into_string().into())
     }
 
-    /// Masks what a subcommand prints. JSON, HTML and Markdown keep their structure.
+    /// Masks what a subcommand prints, and defuses what a terminal would interpret. JSON, HTML and
+    /// Markdown keep their structure.
     pub(crate) fn printed(output: &'a str) -> Self {
         Self(printed::mask(output))
     }

@@ -6,16 +6,48 @@ use serde::de::IgnoredAny;
 use serde_json::Value;
 
 use super::text::{replace, secrets_in_message};
+use crate::text::is_harmful;
 
 /// Masks JSON string by string, HTML between its tags, and anything else line by line.
 pub(super) fn mask(output: &str) -> Cow<'_, str> {
     if output.starts_with(['{', '[']) && serde_json::from_str::<IgnoredAny>(output).is_ok() {
-        mask_json(output)
+        defuse(mask_json(output), |c| {
+            let units = c.encode_utf16(&mut [0; 2]).to_vec();
+            units.iter().map(|unit| format!("\\u{unit:04x}")).collect()
+        })
     } else if output.starts_with("<!") {
-        mask_between(output, &['\n', '<', '>'])
+        defuse(mask_between(output, &['\n', '<', '>']), replacement)
     } else {
-        mask_lines(output)
+        defuse(mask_lines(output), replacement)
     }
+}
+
+fn replacement(_: char) -> String {
+    char::REPLACEMENT_CHARACTER.into()
+}
+
+/// Replaces the characters that move the cursor, change the writing direction or are invisible.
+fn defuse(text: Cow<'_, str>, with: fn(char) -> String) -> Cow<'_, str> {
+    // Emoji and some scripts need joiners and selectors, and the text may be a manifest.
+    let is_needed = |c: char| {
+        matches!(
+            c,
+            '\n' | '\r' | '\t' | '\u{ad}' | '\u{200c}' | '\u{200d}' | '\u{fe00}'..='\u{fe0f}'
+        )
+    };
+    let is_replaced = |c: char| is_harmful(c) && !is_needed(c);
+    if !text.contains(is_replaced) {
+        return text;
+    }
+    let mut out = String::with_capacity(text.len());
+    for c in text.chars() {
+        if is_replaced(c) {
+            out.push_str(&with(c));
+        } else {
+            out.push(c);
+        }
+    }
+    out.into()
 }
 
 /// A backtick ends a code span of Markdown.

@@ -65,3 +65,53 @@ fn fields_needed_for_diagnosis_are_kept() {
     sanitize(&mut shown);
     assert_eq!(shown, object);
 }
+
+#[test]
+fn what_a_command_pipes_into_a_secret_is_masked() {
+    for line in [
+        "echo -n § | oc create secret generic a -n shop --from-file=password=/dev/stdin",
+        "printf '%s' \"§ b\" | base64 -d | kubectl create secret generic a --from-file=x=/dev/stdin",
+        "oc create secret generic a --from-file=x=<(echo §)",
+        "oc create secret generic a --from-file=x=/dev/stdin <<< §",
+        "echo § | kubeseal --raw --name a",
+        "oc exec deploy/web -- htpasswd -b /tmp/h admin §",
+        "htpasswd -c -B -C 10 -b users.htpasswd admin §",
+        "htpasswd -nbB admin § | tee users",
+    ] {
+        let masked = Masked::command(&line.replace('§', "hunter2"));
+        assert!(
+            !masked.contains("hunter2") && masked.contains(INLINE_MASK),
+            "{masked}"
+        );
+    }
+    let harmless = "echo db | xargs oc get secret";
+    assert_eq!(&*Masked::command(harmless), harmless);
+}
+
+#[test]
+fn a_saved_log_or_file_hides_what_the_screen_hides() {
+    for text in [
+        "ERROR \x1b[36mpassword\x1b[0m=§\n",
+        "ERROR iscsiadm -m node -o update -n node.session.auth.password -v §\n",
+        "key \"ext\" { algorithm hmac-sha256; secret \"§\"; };\n",
+        "auths:\n  lab:\n    community: §\n",
+    ] {
+        let text = text.replace('§', "hunter");
+        let masked = mask_log(&text);
+        assert!(
+            !masked.contains("hunter") && masked.lines().count() == text.lines().count(),
+            "{masked}"
+        );
+    }
+    assert_eq!(mask_text("community: 65000:100"), "community: 65000:100");
+}
+
+#[test]
+fn printed_text_cannot_steer_a_terminal() {
+    let text = "a\u{202e}b\u{9b}c\u{e0041}";
+    assert_eq!(&*Masked::printed(text), "a\u{fffd}b\u{fffd}c\u{fffd}");
+    let object = json!({"message": text});
+    let printed = Masked::printed(&object.to_string()).into_string();
+    assert!(printed.is_ascii(), "{printed}");
+    assert_eq!(serde_json::from_str::<Value>(&printed).unwrap(), object);
+}

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 
 use crate::{
     domain::Moment,
-    mask::{count_masks, mask_fields, mask_keeping_lines},
+    mask::{count_masks, mask_fields, mask_log},
     runtime::file_error::FileError,
     sources::dump::INCOMPLETE_CAPTURE,
 };
@@ -128,7 +128,7 @@ impl Output {
         text: &str,
         times: &[Moment],
     ) -> Result<(), FileError> {
-        let masked = mask_keeping_lines(text);
+        let masked = mask_log(text);
         self.masked += count_masks(&masked).saturating_sub(count_masks(text));
         self.write(file, |writer| {
             if times.is_empty() {

@@ -255,7 +255,10 @@ impl Walk<'_> {
 /// When its name promises data that it cannot hold.
 fn is_wanted(origin: &Origin, head: &[u8], size: Option<u64>) -> io::Result<bool> {
     let head = text::decode(head);
-    let is_text = !head.contains('\0');
+    // A log has a run of NULs where it was truncated while its program went on writing.
+    let mut runs = head.split('\0').filter(|run| !run.is_empty());
+    let is_text =
+        !head.contains('\0') || origin.is_root && head.contains('\n') && runs.all(is_printable);
     let naming = origin.naming();
     if is_text && (naming == Naming::Data || contents::may_hold_objects(origin, &head)) {
         Ok(true)
@@ -269,4 +272,10 @@ fn is_wanted(origin: &Origin, head: &[u8], size: Option<u64>) -> io::Result<bool
             false => "binary data; expected text or a tar, zip, gzip, xz or zstd archive",
         }))
     }
+}
+
+fn is_printable(text: &str) -> bool {
+    !text.contains(|c: char| {
+        c.is_control() && !c.is_whitespace() || c == char::REPLACEMENT_CHARACTER
+    })
 }
