@@ -12,7 +12,9 @@ mod progress_log;
 mod registry;
 
 pub use crate::compat::journal::*;
+pub(crate) use append::append_lines;
 pub use audit::{EntryKind, Journal, Record, Verified};
+pub(crate) use audit::{GLASS_CLOSED, GLASS_KEPT_OPEN};
 pub(crate) use auto_progress::{AutoProgress, NotAppended};
 pub use history::History;
 pub use in_flight::InFlight;

@@ -2,6 +2,7 @@
 //! recognized by their name, their place in a structure, or their format.
 
 mod command;
+mod committed;
 mod config;
 mod diff;
 mod fields;
@@ -22,10 +23,11 @@ mod value;
 
 use std::borrow::Cow;
 
+pub(crate) use committed::{FileSecret, secrets_in_file};
 pub(crate) use config::{mask_config_value, mask_keeping_lines};
 pub(crate) use diff::mask_versions;
 pub(crate) use fields::mask_fields;
-pub(crate) use log::{LogMasker, mask_across_lines};
+pub(crate) use log::{LogMasker, mask_across_lines, mask_log};
 pub(crate) use masked::Masked;
 pub(crate) use object::{masked_content, without_secrets};
 pub(crate) use output::OutputMasker;

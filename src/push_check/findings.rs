@@ -39,6 +39,7 @@ impl Checker {
         mut self,
         mut revisions: Revisions,
     ) -> Result<(CheckReport, OperationPlan), CheckError> {
+        let leaks = self.leaks(&revisions).await?;
         self.add_aliases(&mut revisions);
         if self.has_cluster
             && let Some(reason) = self.why_not_deployed(&revisions)
@@ -57,6 +58,7 @@ impl Checker {
         let (mut diff, unread) = self.compare(revisions, scope).await?;
         let (mut report, syncs) = self.findings(&mut diff).await;
         report.add_patch(&diff);
+        report.add_leaks(&leaks);
         report.new_policy_findings = self.new_policy_findings(&syncs);
         let gaps = &mut report.not_checked;
         gaps.splice(0..0, self.cluster_gap.clone());

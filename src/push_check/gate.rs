@@ -41,9 +41,11 @@ impl Checker {
     }
 
     async fn for_gate(self, mut revisions: Revisions) -> Result<CheckedPush, CheckError> {
+        let leaks = self.leaks(&revisions).await?;
         self.add_aliases(&mut revisions);
         let (mut diff, unread) = self.compare(revisions, AppScope::Cluster).await?;
         let (mut report, syncs) = self.findings(&mut diff).await;
+        report.add_leaks(&leaks);
         self.add_returning_pvcs(&diff, &syncs, &mut report);
         account::close(&mut report, &diff, &syncs);
         let diff = spawn_blocking(move || {

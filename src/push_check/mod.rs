@@ -13,6 +13,7 @@ mod fates;
 mod findings;
 mod gate;
 mod images;
+pub(crate) mod leaks;
 mod live;
 mod offline;
 mod pods;
@@ -29,17 +30,18 @@ mod unknown_fields;
 use std::sync::{Arc, OnceLock};
 
 use futures::{FutureExt, StreamExt, stream};
-use tokio::sync::OnceCell;
+use tokio::{sync::OnceCell, task::spawn_blocking};
 
+use self::leaks::Leak;
 use crate::{
     domain::{BeforeAfter, edit::FieldPath},
-    gitops::{CheckRun, Checkouts, GitError, SourceError, header_defect},
+    gitops::{CheckRun, Checkouts, GitError, SourceError, comparison::Revisions, header_defect},
     insight::push::{
         Changed, CheckKind, ObjectResult, Severity, Syncs, capacity, manifests, secrets,
     },
     inventory::{Exclusions, Inventory},
     redbutton::KubeWriter,
-    runtime::context::Ctx,
+    runtime::{context::Ctx, file_error::FileError},
     sources::kube::KubeReader,
 };
 
@@ -66,6 +68,10 @@ pub(crate) enum CheckError {
     NoUpstream,
     #[error("cannot create a temporary directory: {0}")]
     TemporaryDirectory(#[source] std::io::Error),
+    #[error(transparent)]
+    File(#[from] FileError),
+    #[error("the check finds no secret at {0}")]
+    NoSecret(leaks::Place),
     #[error("the check was interrupted")]
     Interrupted,
     #[error("interrupted: {0}")]
@@ -82,6 +88,8 @@ pub(crate) struct Checker {
     has_cluster: bool,
     /// Whether registries are asked for new images.
     pub asks_registries: bool,
+    /// Whether the commits were already searched for secrets, as the hook does first.
+    pub has_searched_commits: bool,
     /// Why the cluster was not read, unless that was asked for.
     pub cluster_gap: Option<String>,
     /// The exclusions of the guard, if the cluster was not read, and the guard held when it last was.
@@ -106,6 +114,7 @@ impl Checker {
             has_cluster: inventory.is_some(),
             inventory: inventory.unwrap_or_default(),
             asks_registries: false,
+            has_searched_commits: false,
             cluster_gap: None,
             last_guard: None,
             writer: Arc::default(),
@@ -125,6 +134,14 @@ impl Checker {
 
     pub(crate) const fn has_server(&self) -> bool {
         self.reader.is_some()
+    }
+
+    async fn leaks(&self, revisions: &Revisions) -> Result<Vec<Leak>, CheckError> {
+        if self.has_searched_commits {
+            return Ok(Vec::new());
+        }
+        let revisions = revisions.clone();
+        spawn_blocking(move || leaks::between(&revisions)).await?
     }
 
     /// Judges the objects of some syncs.

@@ -4,6 +4,7 @@ use serde::{Serialize, Serializer};
 
 use super::{
     account::Green,
+    leaks::{self, Leak},
     summary::{AppSummary, describe},
 };
 use crate::{
@@ -20,6 +21,7 @@ use crate::{
 /// With more Applications, they share one line.
 const MAX_APP_LINES: usize = 2;
 const MAX_GAP_LINES: usize = 5;
+const MAX_LEAKS: usize = 50;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub(crate) struct PushFinding {
@@ -72,6 +74,9 @@ pub(crate) struct CheckReport {
     pub patch: Option<String>,
     #[serde(skip)]
     pub(super) repairable: Vec<ObjectResult>,
+    /// What to do about the secrets that it has found.
+    #[serde(skip)]
+    pub(super) leak_advice: Vec<String>,
     #[serde(skip)]
     pub destination: Destination,
     /// Whether a fault of an earlier commit remains.
@@ -120,6 +125,31 @@ impl CheckReport {
                 .partition_point(|other| rank(other) >= rank(&finding));
             self.findings.insert(at, finding);
         }
+    }
+
+    /// Returns the report of a push that is checked no further, because it has these secrets.
+    pub(crate) fn of_leaks(leaks: &[Leak]) -> Self {
+        let mut report = Self::default();
+        report.add_leaks(leaks);
+        report
+    }
+
+    pub(super) fn add_leaks(&mut self, leaks: &[Leak]) {
+        let mut messages: Vec<String> = leaks.iter().take(MAX_LEAKS).map(Leak::describe).collect();
+        if let Some(last) = messages.last_mut()
+            && leaks.len() > MAX_LEAKS
+        {
+            *last += &format!(". {} more are not listed", leaks.len() - MAX_LEAKS);
+        }
+        for (leak, message) in leaks.iter().zip(messages) {
+            self.add(
+                (CheckKind::Sealing, Severity::Critical),
+                ObjectRef::new("File", "", &leak.file),
+                Some((leak.file.clone(), leak.secret.line)),
+                &message,
+            );
+        }
+        self.leak_advice = leaks::advice(leaks);
     }
 
     /// Says in one line what the Applications do.
@@ -180,6 +210,7 @@ impl CheckReport {
             .into_iter()
             .chain(distinct(findings))
             .collect();
+        lines.extend_from_slice(&self.leak_advice);
         if self.patch.is_some() {
             let repairs = self
                 .repairable

@@ -1,7 +1,9 @@
 //! A local Git repository: its checkout, its versions, and drafts of its files.
 
+pub(crate) mod blobs;
 pub(super) mod checkout;
 pub(super) mod checkouts;
 pub(super) mod draft;
 pub(crate) mod git;
+pub(crate) mod sent;
 pub(super) mod version;

@@ -10,7 +10,7 @@ use crate::{
     fix::repository::Repository,
 };
 
-fn push(repository: &Repository, arguments: &[&str]) -> Run {
+pub fn push(repository: &Repository, arguments: &[&str]) -> Run {
     Run::of(
         repository
             .isolated("git")

@@ -4,6 +4,7 @@ mod account;
 mod applications;
 mod compat;
 mod hook;
+mod leaks;
 mod losses;
 mod objects;
 mod secrets;

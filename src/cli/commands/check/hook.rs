@@ -1,10 +1,10 @@
-//! The pre-push hook. It keeps the new volumes first. A certain failure stops the push, and a deleted PVC
-//! goes through the gate.
+//! The pre-push hook. A secret stops the push at once. Then it keeps the new volumes. A certain failure
+//! stops the push, and a deleted PVC goes through the gate.
 
 use std::{env, io};
 
 use super::{
-    CheckArgs, failed,
+    CheckArgs, failed, secrets,
     session::{Session, interruption},
 };
 use crate::{
@@ -48,6 +48,7 @@ pub(super) async fn run(
     url: &str,
     refs: &str,
 ) -> Result<Verdict, Exit> {
+    secrets::stop(remote, refs)?;
     let checked = env::var(CHECKED_VARIABLE).unwrap_or_default();
     let is_checked = |PushedRef { revisions, .. }: &PushedRef| matches!(&revisions.head, Version::Commit(head) if checked.split(' ').any(|entry| entry == checked_ref(head, &revisions.branch.name)));
     let mut pushes = Vec::new();

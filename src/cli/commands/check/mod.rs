@@ -1,6 +1,7 @@
 //! `redbutton check`: says what a push would change, and what it would break.
 
 mod hook;
+mod secrets;
 mod session;
 
 use std::{path::PathBuf, time::Duration};
@@ -11,7 +12,7 @@ use self::{hook::Verdict, session::Session};
 use crate::{
     cli::{output::diff::print_diff, push_hook::install},
     gitops::GitError,
-    push_check::{CheckError, revisions_of_checkout},
+    push_check::{CheckError, leaks::Place, revisions_of_checkout},
     runtime::{
         context::Ctx,
         exit::Exit,
@@ -53,6 +54,9 @@ pub(crate) struct CheckArgs {
     /// Have Git run this check, with these options, before every push
     #[arg(long, conflicts_with_all = ["base", "uncommitted", "output"])]
     install_hook: bool,
+    /// Accept a secret that the check has found, for good
+    #[arg(long, value_name = "COMMIT:FILE:LINE", conflicts_with_all = ["base", "uncommitted", "output", "patch", "install_hook"])]
+    accept: Option<Place>,
     /// For the hook: Git's two arguments, and the refs from its input
     #[arg(long,  num_args = 3, value_names = ["REMOTE", "URL", "REFS"], allow_hyphen_values = true)]
     pre_push: Vec<String>,
@@ -70,6 +74,9 @@ enum Format {
 }
 
 pub(crate) async fn run(args: &CheckArgs, ctx: &Ctx) -> Result<Exit, Exit> {
+    if let Some(place) = &args.accept {
+        return secrets::accept(ctx, &args.repo, place);
+    }
     if args.install_hook {
         let flags = [
             ("--offline", args.offline),
@@ -130,6 +137,7 @@ fn failed(err: &CheckError) -> Exit {
     match err {
         CheckError::NoUpstream
         | CheckError::NoCommit(_)
+        | CheckError::NoSecret(_)
         | CheckError::Git(GitError::NotACheckout(_) | GitError::NoDirectory(_)) => Exit::Usage,
         _ => Exit::Unreadable,
     }

@@ -72,6 +72,7 @@ impl Session {
             snapshot.as_ref().map(|read| read.inventory.clone()),
         );
         checker.asks_registries = args.images;
+        checker.has_searched_commits = !args.pre_push.is_empty();
         checker.cluster_gap = cluster_gap;
         if snapshot.is_none() {
             let keeping = choice_of(ctx);

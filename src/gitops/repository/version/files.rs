@@ -8,7 +8,7 @@ use std::{
     sync::Arc,
 };
 
-use super::blobs::Blobs;
+use crate::gitops::repository::blobs::Blobs;
 use crate::{
     domain::repo_path::{inside, split},
     gitops::repository::git::{self, GitError},

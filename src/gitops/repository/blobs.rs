@@ -10,21 +10,21 @@ use std::{
 use crate::gitops::repository::git;
 
 #[derive(Debug)]
-pub(super) struct Blobs {
+pub(crate) struct Blobs {
     root: PathBuf,
     /// Started at the first read, and again after a failure.
     reader: Mutex<Option<Reader>>,
 }
 
 impl Blobs {
-    pub(super) fn new(root: &Path) -> Self {
+    pub(crate) fn new(root: &Path) -> Self {
         Self {
             root: root.into(),
             reader: Mutex::default(),
         }
     }
 
-    pub(super) fn read(&self, id: &str) -> io::Result<Vec<u8>> {
+    pub(crate) fn read(&self, id: &str) -> io::Result<Vec<u8>> {
         let mut slot = self.reader.lock().unwrap_or_else(PoisonError::into_inner);
         let mut reader = match slot.take() {
             Some(reader) => reader,
