@@ -7,7 +7,7 @@
 use std::{
     collections::BTreeSet,
     fs::{File, OpenOptions},
-    io::{self, Read, Seek, SeekFrom},
+    io::{self, Read, Seek, SeekFrom, Write},
     path::{Path, PathBuf},
 };
 
@@ -72,7 +72,21 @@ pub struct Record {
     pub took_ms: Option<u64>,
 }
 
+/// The reason in the entry for a glass that the user has closed.
+pub(crate) const GLASS_CLOSED: &str = "closed by hand";
+/// What precedes the reason in the entry for a glass that the user has kept open.
+pub(crate) const GLASS_KEPT_OPEN: &str = "kept open: ";
+
 impl Record {
+    /// Says what an entry of the kind [`EntryKind::Glass`] records.
+    pub(crate) fn glass_event(&self) -> &'static str {
+        match self.reason.as_str() {
+            GLASS_CLOSED => "glass closed",
+            reason if reason.starts_with(GLASS_KEPT_OPEN) => "glass kept open",
+            _ => "glass broken",
+        }
+    }
+
     /// Formats the timestamp for display. A value that cannot be parsed is returned unchanged.
     #[must_use]
     pub fn moment(&self) -> String {
@@ -177,12 +191,23 @@ impl Journal {
         let line = serde_json::to_string(&Chained { prev, record, hash })?;
         // Terminate a line left incomplete by a crash, so that this entry gets its own line.
         let start = if torn { "\n" } else { "" };
-        append_whole(&mut file, &format!("{start}{line}\n"))?;
+        append_whole(&mut file, format!("{start}{line}\n"))?;
         if prev_is_first {
             // A new file's directory entry is durable only after the directory is synced.
             File::open(self.path.parent().unwrap_or(Path::new(".")))?.sync_all()?;
         }
         file.unlock()
+    }
+
+    /// Checks that an entry could be appended now, and appends none.
+    pub(crate) fn check_writable(&self) -> io::Result<()> {
+        let folder = self.path.parent().unwrap_or(Path::new("."));
+        std::fs::create_dir_all(folder)?;
+        if self.path.exists() {
+            OpenOptions::new().append(true).open(&self.path)?;
+        }
+        // Only a write finds a full disk.
+        tempfile::tempfile_in(folder)?.write_all(b"\n")
     }
 
     /// Whether a process is currently running the intent with this ID.

@@ -155,6 +155,7 @@ fn read(path: &Path) -> io::Result<(IncidentLog, Vec<String>)> {
             (Some(_), _) => others.push(text.to_owned()),
         }
     }
+    log.forget_future(Time::now());
     log.summary = read_summary(path).0.map(Into::into);
     Ok((log, others))
 }

@@ -22,7 +22,7 @@ pub(super) struct ChangeResult<'r> {
 pub(super) fn record(record: &Record, result: &ChangeResult<'_>) -> String {
     let kind = match record.kind {
         EntryKind::Intent | EntryKind::Outcome => "change",
-        EntryKind::Glass => "glass broken",
+        EntryKind::Glass => record.glass_event(),
         EntryKind::Note => "note",
     };
     let by = match (&*record.who, &*record.context) {

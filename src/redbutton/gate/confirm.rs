@@ -106,6 +106,17 @@ impl<W> Change<W> {
         glass.open_for(&self.summary().context, now).is_some()
     }
 
+    /// Returns the user's reason that the journal records with it in the console. It may be empty.
+    pub(crate) fn stated_reason<'g>(&self, glass: &'g Glass, now: Time) -> &'g str {
+        let summary = self.summary();
+        // The glass was not broken for a commit or an ordinary push.
+        let is_in_git = matches!(summary.route, Route::Checkout | Route::Push);
+        if summary.is_read_only || is_in_git && summary.tier < Tier::Destroy {
+            return "";
+        }
+        glass.reason_for(&summary.context, now)
+    }
+
     /// Returns the reason why an answer does not confirm it, if any.
     pub(crate) fn objection(&self, answer: Confirmation<'_>) -> Option<GateError> {
         if matches!(answer.origin, Origin::Console(glass) if self.is_behind(glass, answer.now)) {
@@ -130,19 +141,11 @@ impl<W> Change<W> {
         if let Some(err) = self.objection(answer) {
             return Err(Box::new((self, err)));
         }
-        let (summary, needs, work) = self.into_parts();
         let given = match answer.origin {
-            // The glass was not broken for a commit or an ordinary push.
-            Origin::Console(_)
-                if summary.is_read_only
-                    || matches!(summary.route, Route::Checkout | Route::Push)
-                        && summary.tier < Tier::Destroy =>
-            {
-                ""
-            }
-            Origin::Console(glass) => glass.reason_for(&summary.context, answer.now),
+            Origin::Console(glass) => self.stated_reason(glass, answer.now),
             Origin::Subcommand(reason) => reason,
         };
+        let (summary, needs, work) = self.into_parts();
         let reason = Some(given).filter(|given| !given.is_empty());
         let authorization = Authorization {
             reason: reason.unwrap_or(&summary.purpose).into(),

@@ -1,5 +1,7 @@
 //! The glass: closed at the start, and opened with a reason for one context and a limited time.
 
+use std::time::Instant;
+
 use crate::domain::Time;
 
 /// The break-the-glass state, which must be open before a change can be confirmed.
@@ -7,6 +9,8 @@ use crate::domain::Time;
 pub struct Glass {
     locked: Option<ReadOnly>,
     broken: Option<OpenWindow>,
+    /// The wall clock and the monotonic clock, when they were last read together.
+    clocks: Option<(Time, Instant)>,
 }
 
 /// The reason why the program is read-only.
@@ -55,6 +59,7 @@ impl Glass {
         Self {
             locked: Some(reason),
             broken: None,
+            clocks: None,
         }
     }
 
@@ -108,6 +113,35 @@ impl Glass {
         }
     }
 
+    /// Gives the open glass another reason, for the changes from now on.
+    pub(crate) fn restate(&mut self, reason: &str) -> Result<(), GlassError> {
+        let window = self.broken.as_mut().ok_or(GlassError::Closed)?;
+        match reason.trim() {
+            "" => return Err(GlassError::NoReason),
+            reason => window.reason = reason.into(),
+        }
+        Ok(())
+    }
+
+    /// Counts the time that has passed by the clock that has advanced more, and closes the glass for good
+    /// once that is up. The wall clock can be set back, and the monotonic one stops while the machine sleeps.
+    pub(crate) fn follow_clocks(&mut self, now: Time, monotonic: Instant) {
+        let last = self.clocks.replace((now, monotonic));
+        let Some(window) = &mut self.broken else {
+            return;
+        };
+        if let Some((then, since)) = last
+            && let Ok(expected) = then.checked_add(monotonic.duration_since(since))
+            && now < expected
+        {
+            let lag = expected.duration_since(now);
+            window.until = window.until.checked_sub(lag).unwrap_or(now);
+        }
+        if window.until <= now {
+            self.close();
+        }
+    }
+
     /// Closes the glass immediately.
     pub fn close(&mut self) {
         if let Some(window) = self.broken.take() {
@@ -148,6 +182,33 @@ mod tests {
 
     fn at(second: i64) -> Time {
         Time::from_second(second).unwrap()
+    }
+
+    #[test]
+    fn it_closes_by_either_clock_and_stays_closed() {
+        let start = Instant::now();
+        let left_after = |readings: &[(i64, u64)]| {
+            let mut glass = Glass::default();
+            glass.follow_clocks(at(10_000), start);
+            glass.smash("lab", "why", at(10_900)).unwrap();
+            let mut left = None;
+            for (wall, monotonic) in readings {
+                glass.follow_clocks(
+                    at(*wall),
+                    start + std::time::Duration::from_secs(*monotonic),
+                );
+                left = glass.open_for("lab", at(*wall));
+            }
+            left
+        };
+        assert_eq!(left_after(&[(10_060, 60)]), Some(840));
+        // The clock is set back.
+        assert_eq!(left_after(&[(2_860, 60)]), Some(840));
+        assert_eq!(left_after(&[(2_860, 60), (3_700, 900)]), None);
+        // The machine sleeps.
+        assert_eq!(left_after(&[(10_600, 1)]), Some(300));
+        // The clock is set forward, and corrected.
+        assert_eq!(left_after(&[(2_600_000, 60), (10_061, 61)]), None);
     }
 
     #[test]

@@ -13,7 +13,7 @@ use crate::{
 fn summary(listed: &ListedRecord) -> (&str, &str) {
     let result = &*listed.record.result;
     match listed.record.kind {
-        EntryKind::Glass => ("glass", "broke the glass"),
+        EntryKind::Glass => ("glass", listed.record.glass_event()),
         EntryKind::Note => ("note", result),
         // A typed command records how its process ended.
         _ if result == "exit status: 0" => ("done", ""),

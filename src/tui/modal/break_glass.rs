@@ -1,12 +1,13 @@
 //! Break-the-glass dialogs: open the glass with a reason, close it, or keep it open longer.
 
-use crossterm::event::{KeyCode, KeyEvent};
+use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use ratatui::{style::Style, text::Line};
 
 use super::state::{Modal, ReasonDialog};
 use crate::{
     domain::Time,
-    journal::{EntryKind, Record},
+    journal::{EntryKind, GLASS_CLOSED, GLASS_KEPT_OPEN, Record},
+    redbutton::GlassError,
     text::{clean, wrap},
     tui::{
         app::App,
@@ -24,10 +25,9 @@ const GUARDED: &str = "deletions, changes that bypass Git, shells and secret val
 /// Handles the glass key: asks for a reason if the glass is closed, or offers to close or extend it
 /// if it is open.
 pub(crate) fn open_dialog(app: &mut App) {
-    let context = app.inventory.identity.context.to_string();
     if let Some(reason) = app.glass.seal() {
         app.notify(reason.to_string());
-    } else if app.glass.open_for(&context, app.now).is_some() {
+    } else if is_open(app) {
         app.modal = Some(Modal::Glass);
     } else {
         ask_reason(app, None);
@@ -43,7 +43,7 @@ pub(super) fn glass_key(app: &mut App, key: KeyEvent) {
         {
             app.glass.close();
             app.notify(format!("the glass is closed{}", reminder(app)));
-            record(app, &context, "closed by hand");
+            record(app, &context, GLASS_CLOSED);
         }
         KeyCode::Char('e') => {
             let until = until(app);
@@ -53,7 +53,7 @@ pub(super) fn glass_key(app: &mut App, key: KeyEvent) {
                         "the glass stays open for {} minutes",
                         app.glass_minutes
                     ));
-                    let reason = format!("kept open: {}", app.glass.reason());
+                    let reason = format!("{GLASS_KEPT_OPEN}{}", app.glass.reason());
                     record(app, &context, &reason);
                 }
                 Err(err) => {
@@ -87,9 +87,29 @@ fn record(app: &mut App, context: &str, reason: &str) {
     app.outbox.push(Job::Record(Box::new(record)));
 }
 
+/// Whether a key is the one that changes the reason.
+pub(crate) fn is_reason_key(key: KeyEvent) -> bool {
+    (key.code, key.modifiers) == (KeyCode::Char('r'), KeyModifiers::CONTROL)
+}
+
+pub(crate) fn is_open(app: &App) -> bool {
+    let context = &app.inventory.identity.context;
+    app.glass.open_for(context, app.now).is_some()
+}
+
+/// Returns a field with the reason of the open glass, or an empty one.
+pub(super) fn draft_of_reason(app: &App) -> Draft {
+    let mut draft = Draft::default();
+    let context = &app.inventory.identity.context;
+    draft
+        .text
+        .insert_str(app.glass.reason_for(context, app.now));
+    draft
+}
+
 /// Opens the dialog that asks for the reason.
 pub(crate) fn ask_reason(app: &mut App, pending: Option<Box<RevealDialog>>) {
-    let draft = Draft::default();
+    let draft = draft_of_reason(app);
     app.modal = Some(Modal::Reason(Box::new(ReasonDialog { draft, pending })));
 }
 
@@ -98,26 +118,32 @@ pub(crate) fn key(app: &mut App, key: KeyEvent, mut reason: Box<ReasonDialog>) {
     if key.code == KeyCode::Esc {
         return;
     }
-    if !breaks(app, &mut reason.draft, key) {
+    if !takes_reason(app, &mut reason.draft, key) {
         app.modal = Some(Modal::Reason(reason));
     } else if let Some(dialog) = reason.pending {
         reveal::update::request_value(app, dialog);
     }
 }
 
-/// Passes a key to the field for a reason, and returns whether it broke the glass.
-pub(super) fn breaks(app: &mut App, reason: &mut Draft, key: KeyEvent) -> bool {
+/// Passes a key to the field for a reason, and returns whether the glass is now open for that reason.
+pub(super) fn takes_reason(app: &mut App, reason: &mut Draft, key: KeyEvent) -> bool {
     if !super::submits(app, reason, key) {
         return false;
     }
-    let (text, until) = (reason.line(), until(app));
+    let text = reason.line();
+    let taken = if is_open(app) {
+        app.glass.restate(&text)
+    } else {
+        smash(app, &text)
+    };
+    taken.inspect_err(|err| app.notify(err.to_string())).is_ok()
+}
+
+fn smash(app: &mut App, reason: &str) -> Result<(), GlassError> {
     let context = app.inventory.identity.context.to_string();
-    if let Err(err) = app.glass.smash(&context, &text, until) {
-        app.notify(err.to_string());
-        return false;
-    }
-    record(app, &context, text.trim());
-    true
+    app.glass.smash(&context, reason, until(app))?;
+    record(app, &context, reason.trim());
+    Ok(())
 }
 
 /// Says where the glass applies.
@@ -128,23 +154,30 @@ fn place(app: &App) -> String {
     }
 }
 
-/// Renders the reason dialog.
-pub(crate) fn lines(app: &App, reason: &ReasonDialog, room: usize) -> Vec<Line<'static>> {
+/// Returns the title and the lines of the reason dialog.
+pub(crate) fn lines(app: &App, reason: &ReasonDialog, room: usize) -> (String, Vec<Line<'static>>) {
     let theme = &app.theme;
+    let question = [
+        wrapped("Reason? It goes into the journal.", theme.accent(), room),
+        reason.draft.lines(theme, room),
+    ]
+    .concat();
+    if is_open(app) {
+        return ("change the reason".into(), question);
+    }
     let meaning = format!("The glass is a safety lock on {GUARDED}.");
     let effect = format!(
         "Breaking it allows them {} for {} minutes.",
         place(app),
         app.glass_minutes
     );
-    [
+    let lines = [
         wrapped(&meaning, theme.text(), room),
         wrapped(&effect, theme.text(), room),
         vec![Line::raw("")],
-        wrapped("Reason? It goes into the journal.", theme.accent(), room),
-        reason.draft.lines(theme, room),
-    ]
-    .concat()
+        question,
+    ];
+    ("break the glass".into(), lines.concat())
 }
 
 /// Renders the dialog for the open glass.

@@ -35,6 +35,9 @@ fn owned<'a>(hints: &[(&'a str, &str)]) -> Vec<Key<'a>> {
 fn hints<'a>(app: &'a App, modal: &Modal) -> Vec<Key<'a>> {
     let pairs: &[(&'static str, &str)] = match modal {
         Modal::Menu(menu) => return owned(&menu.keys()),
+        Modal::Reason(_) if super::break_glass::is_open(app) => {
+            &[("enter", "use this reason"), ("esc", "cancel")]
+        }
         Modal::Reason(_) => &[
             ("enter", "break the glass"),
             ("alt-enter", "new line"),

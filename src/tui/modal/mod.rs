@@ -149,7 +149,7 @@ impl Modal {
 pub(super) fn paste(app: &mut App, text: &str) {
     match &mut app.modal {
         Some(Modal::Reason(reason)) => reason.draft.paste(text),
-        Some(Modal::Confirm(dialog)) if dialog.asks_reason => dialog.reason.paste(text),
+        Some(Modal::Confirm(dialog)) if dialog.asks_reason() => dialog.reason.paste(text),
         Some(Modal::Note(note)) => note.draft.paste(text),
         Some(Modal::Value(dialog)) => dialog.draft.paste(text),
         Some(Modal::Checkout(dialog)) => dialog.draft.paste(text.trim()),

@@ -32,10 +32,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, modal: &mut Mod
     let height = usize::from(area.height.saturating_sub(2));
     let (title, lines) = match modal {
         Modal::Menu(menu) => action_menu::lines(app, menu, height),
-        Modal::Reason(reason) => (
-            "break the glass".into(),
-            break_glass::lines(app, reason, room),
-        ),
+        Modal::Reason(reason) => break_glass::lines(app, reason, room),
         Modal::Glass => (
             "the glass is open".into(),
             break_glass::glass_lines(app, room),

@@ -81,6 +81,9 @@ pub(crate) fn key(app: &mut App, key: KeyEvent, mut dialog: Box<RevealDialog>) {
         (Stage::Showing(shown), _, Some(by)) => {
             shown.offset = shown.offset.saturating_add_signed(by)
         }
+        (Stage::Choosing, ..) if break_glass::is_reason_key(key) && break_glass::is_open(app) => {
+            return break_glass::ask_reason(app, Some(dialog));
+        }
         _ if act == Some(Act::Glass) => return break_glass::open_dialog(app),
         _ => ignore_key(app),
     }
@@ -92,6 +95,7 @@ pub(crate) fn request_value(app: &mut App, mut dialog: Box<RevealDialog>) {
     let (Stage::Reading(destination), Some(chosen)) =
         (&dialog.stage, dialog.keys.as_deref().zip(dialog.key()))
     else {
+        app.modal = Some(Modal::Reveal(dialog));
         return;
     };
     let change = Reveal::change(&app.inventory, chosen, *destination);
@@ -138,12 +142,10 @@ pub(crate) fn on_reply(app: &mut App, id: u64, reply: RevealReply) {
 
 /// Discards the value that is shown or awaited once the glass has closed.
 pub(crate) fn hide_if_glass_closed(app: &mut App) {
+    let is_open = break_glass::is_open(app);
     if let Some(Modal::Reveal(dialog)) = &mut app.modal
         && matches!(dialog.stage, Stage::Reading(_) | Stage::Showing(_))
-        && app
-            .glass
-            .open_for(&app.inventory.identity.context, app.now)
-            .is_none()
+        && !is_open
     {
         dialog.stage = Stage::Choosing;
         app.notify("the glass has closed, so the value is hidden");

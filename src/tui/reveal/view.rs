@@ -63,7 +63,13 @@ fn key_lines(app: &App, dialog: &RevealDialog, room: usize, visible: usize) -> V
         Line::styled(pad(&format!(" {mark} {name}"), room, false), style)
     });
     let keys = counted(dialog.names().len(), "key");
-    let note = format!(" {keys}. Reading one needs the glass and is recorded in the journal.");
+    let note = match app
+        .glass
+        .reason_for(&app.inventory.identity.context, app.now)
+    {
+        "" => format!(" {keys}. Reading one needs the glass and is recorded in the journal."),
+        reason => format!(" {keys}. Reason for the journal (ctrl-r changes it): {reason}"),
+    };
     let note = Line::styled(fit(&note, room), app.theme.dim());
     lines.chain([Line::default(), note]).collect()
 }

@@ -4,6 +4,7 @@ use std::time::{Duration, Instant};
 
 use super::display::{copy, copy_revealed};
 use crate::{
+    domain::Time,
     mask::Masked,
     tui::{
         app::App,
@@ -45,6 +46,12 @@ pub(super) fn send(app: &mut App, link: &Link) {
     for job in jobs {
         link.send(job);
     }
+}
+
+/// Returns the event for the time `now`, once the glass has compared that with the monotonic clock.
+pub(super) fn tick(app: &mut App, now: Time) -> Event {
+    app.glass.follow_clocks(now, Instant::now());
+    Event::Tick(now)
 }
 
 /// Handles an event and those queued behind it, so that a flood of updates costs one frame. It

@@ -151,7 +151,7 @@ pub(crate) async fn run_linked(
                 if pressed.elapsed() > IDLE_AFTER {
                     tick.reset_after(TICK * 2);
                 }
-                Some(Event::Tick((options.clock)()))
+                Some(dispatch::tick(app, (options.clock)()))
             }
             event = link.recv() => {
                 let Some(event) = event else { return Ok(None) };

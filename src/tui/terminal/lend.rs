@@ -14,7 +14,7 @@ use crossterm::{
 };
 
 use super::{
-    dispatch::burst,
+    dispatch::{self, burst},
     handover::{self, Handover, Loan, Pause},
     input, modes,
     signals::Signals,
@@ -22,7 +22,7 @@ use super::{
 };
 use crate::{
     domain::Time,
-    tui::{app::App, channel::Event, modal, queue::Link},
+    tui::{app::App, modal, queue::Link},
 };
 
 /// Interval at which the clock advances.
@@ -103,10 +103,15 @@ impl Lender<'_> {
             ControlFlow::Continue(Ok(())) => {}
         }
         // the glass may have closed meanwhile, and the next key must find it so
-        burst(self.app, self.link, Event::Tick((self.clock)()));
+        self.tick();
         modal::forget_keys(self.app);
         enable_raw_mode()?;
         input::Terminal::listen().map(ControlFlow::Continue)
+    }
+
+    fn tick(&mut self) {
+        let event = dispatch::tick(self.app, (self.clock)());
+        burst(self.app, self.link, event);
     }
 
     /// Applies events until `work` is complete or the program must end.
@@ -122,7 +127,7 @@ impl Lender<'_> {
                     if input::is_closed() {
                         return ControlFlow::Break(None);
                     }
-                    burst(self.app, self.link, Event::Tick((self.clock)()));
+                    self.tick();
                 }
                 Some(event) = self.link.recv() => {
                     burst(self.app, self.link, event);

@@ -242,3 +242,31 @@ fn the_journal_is_a_table_and_progress_is_offered_once() {
     screen.wait("journal · newest first");
     screen.wait("rollout restart");
 }
+
+#[test]
+fn a_dialog_shows_the_reason_that_is_recorded_and_takes_another() {
+    let mut session = Session::open("");
+    let screen = &mut session.screen;
+    screen.break_glass("test the dump");
+    screen.row("deploy", "prowlarr");
+    screen.choose("restart the rollout");
+    screen.wait_in_dialog("test the dump (ctrl-r changes it)");
+    screen.read_dialog();
+    screen.send("\u{12}");
+    screen.wait("Reason? test the dump");
+    screen.send(&format!("\u{15}new settings{BREAK}"));
+    screen.wait_in_dialog("new settings (ctrl-r changes it)");
+    screen.proceed();
+    screen.wait_tray("oc rollout restart");
+    screen.send("B");
+    screen.wait("close it now");
+    screen.send("c");
+    screen.wait("the glass is closed");
+    screen.send(":journal\r");
+    screen.wait("glass closed");
+    let entries = Journal::in_folder(&session.file_path("journal"))
+        .entries()
+        .unwrap();
+    let intent = entries.iter().find(|entry| entry.kind == EntryKind::Intent);
+    assert_eq!(intent.unwrap().reason, "new settings");
+}

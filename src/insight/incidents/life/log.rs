@@ -61,6 +61,22 @@ impl IncidentLog {
         }
     }
 
+    /// Drops the visits that a wrong clock has put into the future.
+    pub(crate) fn forget_future(&mut self, now: Time) {
+        let is_future = |time: Time| seconds_between(now, time) > GAP_SECS;
+        self.watched.retain(|[start, _]| !is_future(*start));
+        for [_, end] in &mut self.watched {
+            if is_future(*end) {
+                *end = now;
+            }
+        }
+        self.looked = match self.looked {
+            Some([before, _]) if is_future(before) => None,
+            Some([before, last]) if is_future(last) => Some([before, before]),
+            looked => looked,
+        };
+    }
+
     pub(crate) fn gaps(&self) -> impl DoubleEndedIterator<Item = [Time; 2]> {
         self.watched.windows(2).map(|pair| [pair[0][1], pair[1][0]])
     }

@@ -50,6 +50,7 @@ impl Episode {
 impl IncidentLog {
     /// Adds what the file or another console knows, and drops the oldest.
     pub(crate) fn merge(&mut self, other: Self, now: Time) {
+        self.forget_future(now);
         let compared = other.summary.as_ref().map(|summary| summary.at);
         for mut theirs in other.episodes {
             // A subcommand has found this loss, so no console has rung for it.

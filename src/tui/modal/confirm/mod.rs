@@ -43,8 +43,7 @@ pub(crate) struct ConfirmDialog {
     pub change: Change,
     pub opener: Opener,
     answer: ConfirmInput,
-    /// Whether it waits for the reason to break the glass, which comes before the answer.
-    pub(super) asks_reason: bool,
+    question: Question,
     pub(super) reason: Draft,
     scroll: Scroll,
     shows_details: bool,
@@ -66,6 +65,16 @@ pub(crate) enum Opener {
     Detour(Detour),
 }
 
+/// What a dialog waits for.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Question {
+    /// The reason to break the glass, which comes before the answer.
+    Reason,
+    /// Another reason, in place of the one for which the glass is open.
+    NewReason,
+    Answer,
+}
+
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum DialogState {
     Asking,
@@ -80,7 +89,7 @@ impl ConfirmDialog {
             change,
             opener,
             answer: ConfirmInput::default(),
-            asks_reason: false,
+            question: Question::Answer,
             reason: Draft::default(),
             scroll: Scroll::default(),
             shows_details: false,
@@ -97,21 +106,45 @@ impl ConfirmDialog {
         self.change.objection(answer)
     }
 
-    /// Asks for a reason while the glass is in the way. What was typed for one question never answers the other.
+    pub(super) fn asks_reason(&self) -> bool {
+        self.question != Question::Answer
+    }
+
+    /// The user's reason that the journal will record. It may be empty.
+    fn stated_reason<'a>(&self, app: &'a App) -> &'a str {
+        if self.change.is_refused() || self.state == DialogState::Outdated {
+            return "";
+        }
+        self.change.stated_reason(&app.glass, app.now)
+    }
+
+    /// Asks for a reason while the glass is in the way.
     fn follow_glass(&mut self, app: &App) {
         let can_be_broken = self.state == DialogState::Asking
             && !self.change.is_refused()
             && !app.glass.is_welded();
-        let asks_reason = can_be_broken && self.change.is_behind(&app.glass, app.now);
-        if asks_reason != self.asks_reason {
-            self.asks_reason = asks_reason;
-            (self.answer, self.reason) = (ConfirmInput::default(), Draft::default());
+        let question = if can_be_broken && self.change.is_behind(&app.glass, app.now) {
+            Question::Reason
+        } else if self.question == Question::NewReason && break_glass::is_open(app) {
+            Question::NewReason
+        } else {
+            Question::Answer
+        };
+        self.ask(app, question);
+    }
+
+    /// What was typed for one question never answers another.
+    fn ask(&mut self, app: &App, question: Question) {
+        if question != self.question {
+            self.question = question;
+            self.answer = ConfirmInput::default();
+            self.reason = break_glass::draft_of_reason(app);
         }
     }
 
     /// The debounce state of its current question, and the pause that must precede the answer.
     pub(super) fn debounce(&mut self) -> (&mut Debounce, Duration) {
-        if self.asks_reason {
+        if self.asks_reason() {
             return (&mut self.reason.debounce, TEXT_QUIET);
         }
         let pause = if self.answer.is_typing() {
@@ -138,8 +171,8 @@ impl ConfirmDialog {
             KeyCode::Up => -1,
             KeyCode::PageDown => self.scroll.page(),
             KeyCode::PageUp => -self.scroll.page(),
-            KeyCode::End if !self.asks_reason => isize::MAX,
-            KeyCode::Home if !self.asks_reason => isize::MIN,
+            KeyCode::End if !self.asks_reason() => isize::MAX,
+            KeyCode::Home if !self.asks_reason() => isize::MIN,
             _ => return false,
         };
         self.scroll.by(rows);
@@ -252,8 +285,20 @@ impl Opener {
 /// Handles a key in the dialog.
 pub(super) fn key(app: &mut App, key: KeyEvent, mut dialog: Box<ConfirmDialog>) {
     dialog.follow_glass(app);
+    if dialog.question == Question::NewReason {
+        if key.code == KeyCode::Esc || break_glass::takes_reason(app, &mut dialog.reason, key) {
+            dialog.ask(app, Question::Answer);
+        }
+        app.modal = Some(Modal::Confirm(dialog));
+        return;
+    }
     if key.code == KeyCode::Esc {
         return cancel(app, *dialog);
+    }
+    if break_glass::is_reason_key(key) && !dialog.stated_reason(app).is_empty() {
+        dialog.ask(app, Question::NewReason);
+        app.modal = Some(Modal::Confirm(dialog));
+        return;
     }
     if dialog.moves_view(key) {
         app.modal = Some(Modal::Confirm(dialog));
@@ -276,7 +321,7 @@ pub(super) fn key(app: &mut App, key: KeyEvent, mut dialog: Box<ConfirmDialog>) 
     {
         return keep::leave(app, dialog.change.into_work(), offer);
     }
-    if dialog.asks_reason {
+    if dialog.asks_reason() {
         return reason_key(app, key, dialog);
     }
     let needs_typed_text = dialog.needs_typed_text();
@@ -298,7 +343,7 @@ pub(super) fn key(app: &mut App, key: KeyEvent, mut dialog: Box<ConfirmDialog>) 
 
 /// Handles a key while the dialog asks for a reason. An approved command needs nothing more.
 fn reason_key(app: &mut App, key: KeyEvent, mut dialog: Box<ConfirmDialog>) {
-    if break_glass::breaks(app, &mut dialog.reason, key) {
+    if break_glass::takes_reason(app, &mut dialog.reason, key) {
         dialog.follow_glass(app);
         if dialog.change.runs_unasked(&app.glass, app.now) && !app.requests.is_open() {
             return submit(app, dialog);

@@ -5,7 +5,7 @@ use ratatui::{
     text::{Line, Span},
 };
 
-use super::{ConfirmDialog, DialogState, Opener, input::ConfirmInput};
+use super::{ConfirmDialog, DialogState, Opener, Question, input::ConfirmInput};
 use crate::{
     domain::counted,
     redbutton::GateError,
@@ -28,8 +28,10 @@ pub(super) fn lines(
     unread: usize,
 ) -> Vec<Line<'static>> {
     let (theme, needs) = (&app.theme, dialog.change.needs());
-    if dialog.asks_reason {
-        return reason(app, dialog, room);
+    match dialog.question {
+        Question::Reason => return reason(app, dialog, room),
+        Question::NewReason => return reason_field(app, dialog, room),
+        Question::Answer => {}
     }
     let (status, style) = status(app, dialog, unread);
     let status = |room| Span::styled(fit(&status, room), style);
@@ -82,10 +84,12 @@ fn reason(app: &App, dialog: &ConfirmDialog, room: usize) -> Vec<Line<'static>> 
     let effect = wrap(&effect, room)
         .into_iter()
         .map(|row| Line::styled(row, theme.warning()));
-    let prompt = Span::styled("Reason? ", theme.accent());
-    effect
-        .chain(dialog.reason.lines_after(theme, &prompt, room))
-        .collect()
+    effect.chain(reason_field(app, dialog, room)).collect()
+}
+
+fn reason_field(app: &App, dialog: &ConfirmDialog, room: usize) -> Vec<Line<'static>> {
+    let prompt = Span::styled("Reason? ", app.theme.accent());
+    dialog.reason.lines_after(&app.theme, &prompt, room)
 }
 
 /// Renders the text to type and the input field, side by side if they fit and stacked otherwise. An
@@ -174,9 +178,12 @@ fn next_step(app: &App, dialog: &ConfirmDialog, unread: usize) -> (String, Style
 
 /// Returns the key hints.
 pub(super) fn keys(dialog: &ConfirmDialog) -> Vec<Key<'static>> {
+    if dialog.question == Question::NewReason {
+        return vec![("enter", "use this reason".into()), ("esc", "back".into())];
+    }
     let answer = match dialog.needs_typed_text() {
         _ if dialog.change.is_refused() => None,
-        _ if dialog.asks_reason => Some(("enter", "break the glass")),
+        _ if dialog.asks_reason() => Some(("enter", "break the glass")),
         true => Some(("enter", "proceed")),
         // The question names the key.
         false => None,

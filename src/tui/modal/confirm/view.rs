@@ -66,6 +66,17 @@ fn content(app: &App, dialog: &ConfirmDialog) -> Content {
         head: "To hold",
         lines: vec![(None, offer.describe(app), app.theme.accent())],
     }));
+    let reason = dialog.stated_reason(app);
+    if !reason.is_empty() {
+        first_view.push(DialogSection {
+            head: "Reason",
+            lines: vec![(
+                None,
+                format!("{reason} (ctrl-r changes it)"),
+                app.theme.text(),
+            )],
+        });
+    }
     let details = dialog.shows_details.then(|| change.details());
     Content {
         // The override of the backup rule has to be typed, whatever the tier.

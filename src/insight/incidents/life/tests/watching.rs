@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::{Day, HOUR, at, crash, vanished};
+use super::{Day, HOUR, IncidentLog, at, crash, vanished};
 use crate::domain::Key;
 
 fn delete_pvc(day: &mut Day, second: i64) {
@@ -231,4 +231,17 @@ fn a_new_pod_may_wait_for_what_is_installed_with_it() {
     assert_eq!((day.scan.incidents.len(), day.entries()), (1, vec![]));
     day.look(40);
     assert_eq!((day.entries().len(), day.rang()), (1, vec![40]));
+}
+
+#[test]
+fn visits_in_the_future_are_dropped() {
+    let month = 720 * HOUR;
+    let mut log = IncidentLog::default();
+    log.watch([at(0), at(60)]);
+    log.look(at(60));
+    log.watch([at(month), at(month + 60)]);
+    log.look(at(month + 60));
+    log.merge(IncidentLog::default(), at(HOUR));
+    assert_eq!(log.watched, [[at(0), at(60)]]);
+    assert_eq!(log.last_look(at(HOUR)), Some(at(60)));
 }
