@@ -22,7 +22,7 @@ pub(crate) struct AssistantConfig {
     pub url: Option<HttpUrl>,
     /// Name of the model, with `url`.
     pub model: Option<String>,
-    /// API key, sent as a bearer token.
+    /// API key, sent as a bearer token. It goes over `http://` only to this machine.
     pub token: Option<SecretRef>,
     /// PEM file of the certificate authority to trust. Defaults to the system's roots.
     pub ca_file: Option<PathBuf>,
@@ -35,6 +35,8 @@ pub(crate) struct AssistantConfig {
     /// Maximum number of answers to one question (1 to 5). With 1, the model cannot ask for more
     /// reading, and gets all the evidence at once.
     pub max_rounds: usize,
+    /// Namespaces in which the model may read, besides those of the evidence. `*` matches any text.
+    pub namespaces: Vec<String>,
 }
 
 impl Default for AssistantConfig {
@@ -49,6 +51,7 @@ impl Default for AssistantConfig {
             timeout: Seconds(Duration::from_secs(180)),
             max_evidence_kb: *EVIDENCE_KB.end(),
             max_rounds: 3,
+            namespaces: Vec::new(),
         }
     }
 }

@@ -127,6 +127,8 @@ pub const TEMPLATE: &str = r##"# Configuration of redbutton. Every setting is op
 # Lower this for a model with a small context. The model can ask for more reading until its last round.
 #: max-evidence-kb = 60
 #: max-rounds = 3
+# It reads only in the namespaces of the evidence, and in these.
+#: namespaces = ["openshift-storage"]
 
 # Break-glass: how long changes stay enabled, and the delay before confirming a batch or data loss.
 #: [glass]

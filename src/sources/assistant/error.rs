@@ -39,9 +39,13 @@ pub(crate) enum ModelError {
     )]
     ContextTooSmall(String),
     #[error(
-        "the model's server truncated the question (it read {tokens} tokens of at least {at_least}): give the model a larger context, for Ollama with OLLAMA_CONTEXT_LENGTH, or lower `max-evidence-kb` in [assistant]"
+        "the model's server truncated the question (it read {tokens} tokens): give the model a larger context, or lower `max-evidence-kb` in [assistant]"
     )]
-    Truncated { tokens: usize, at_least: usize },
+    Truncated { tokens: usize },
+    #[error(
+        "nothing was sent: `token` would travel unencrypted to another host. Set `url` in [assistant] to an https:// address, or to a tunnel on 127.0.0.1"
+    )]
+    UnencryptedToken,
     #[error("the model's server rejects the schema of the answer (HTTP {0}): {1}")]
     SchemaRejected(u16, String),
     #[error(

@@ -1,6 +1,7 @@
 //! Sends a conversation to a language model and returns its reply. The model is given no tools.
 
 mod error;
+mod length;
 pub(crate) mod ollama;
 mod program;
 mod server;

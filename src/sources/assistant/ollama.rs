@@ -1,12 +1,22 @@
-//! Lists the models of an Ollama on this machine.
+//! Ollama's own API: the models on this machine, and a chat with a context that fits.
 
 use std::time::Duration;
 
 use reqwest::redirect;
 use serde::Deserialize;
+use serde_json::{Value, json};
 
+use super::Message;
 use crate::sources::tls;
 
+/// Where it serves the OpenAI-compatible API.
+pub(super) const COMPLETIONS: &str = "/v1/chat/completions";
+pub(super) const SHOW: &str = "/api/show";
+pub(super) const CHAT: &str = "/api/chat";
+/// The tokens that are left for the answer, and for the thinking before it.
+const ANSWER_TOKENS: usize = 4096;
+/// Contexts are multiples of this, because Ollama loads the model again for each size.
+const CONTEXT_STEP: usize = 8192;
 const DEFAULT_PORT: u16 = 11434;
 /// A server on loopback answers at once, or is not there.
 const TIMEOUT: Duration = Duration::from_secs(2);
@@ -21,6 +31,52 @@ struct Tag {
     name: String,
     /// Set for a model that Ollama only forwards to.
     remote_host: Option<String>,
+}
+
+#[derive(Deserialize)]
+pub(super) struct Chat {
+    pub message: ChatMessage,
+    #[serde(default)]
+    pub done_reason: String,
+    #[serde(default)]
+    pub prompt_eval_count: usize,
+}
+
+#[derive(Deserialize)]
+pub(super) struct ChatMessage {
+    pub content: String,
+}
+
+/// Returns the largest context of a model, given the response of [`SHOW`].
+pub(super) fn context_limit(body: &[u8]) -> Option<usize> {
+    let shown: Value = serde_json::from_slice(body).ok()?;
+    let info = &shown["model_info"];
+    let architecture = info["general.architecture"].as_str()?;
+    usize::try_from(info[format!("{architecture}.context_length")].as_u64()?).ok()
+}
+
+/// Returns the context that nearly always holds a conversation and its answer, and one that always does
+/// if the model has it. A question has about three bytes in a token.
+pub(super) fn contexts(messages: &[Message], limit: usize) -> [usize; 2] {
+    let bytes: usize = messages.iter().map(|message| message.text().len()).sum();
+    [bytes / 2, bytes].map(|tokens| {
+        (tokens + ANSWER_TOKENS)
+            .next_multiple_of(CONTEXT_STEP)
+            .min(limit)
+    })
+}
+
+/// Returns a request that Ollama refuses, rather than cuts, if it exceeds the context.
+pub(super) fn request(model: &str, messages: &[Message], schema: &Value, context: usize) -> Value {
+    json!({
+        "model": model,
+        "messages": messages,
+        "format": schema,
+        "stream": false,
+        "truncate": false,
+        "shift": false,
+        "options": {"num_ctx": context},
+    })
 }
 
 /// Returns the address of the local server, given `OLLAMA_HOST`. Only its port counts.

@@ -1,18 +1,13 @@
-//! A model behind an OpenAI-compatible API.
+//! A model behind an OpenAI-compatible API, or behind that of Ollama.
 
-use std::{
-    net::IpAddr,
-    path::Path,
-    sync::atomic::{AtomicBool, Ordering},
-    time::Duration,
-};
+use std::{net::IpAddr, path::Path, time::Duration};
 
 use reqwest::{Response, StatusCode, header::RETRY_AFTER, redirect};
 use secrecy::{ExposeSecret, SecretString};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::{MAX_MESSAGE, MAX_REPLY_KB, Message, ModelError};
+use super::{MAX_MESSAGE, MAX_REPLY_KB, Message, ModelError, length::Lengths, ollama};
 use crate::{
     domain::INLINE_MASK,
     mask::Masked,
@@ -32,8 +27,6 @@ const CONTEXT_WORDS: [&str; 5] = [
 ];
 /// What servers say if they do not take the schema of the reply.
 const SCHEMA_WORDS: [&str; 2] = ["response format", "schema"];
-/// Prose has about five bytes in a token, and manifests and logs have fewer.
-const MAX_BYTES_PER_TOKEN: usize = 6;
 
 /// A client for one server. It follows no redirect, so that the evidence and the token reach no
 /// other address.
@@ -43,7 +36,21 @@ pub(crate) struct Server {
     model: String,
     token: Option<SecretString>,
     untrusted: CertificateRejection,
-    rejects_schema: AtomicBool,
+    /// `None` until the first question.
+    api: Option<Api>,
+    lengths: Lengths,
+}
+
+#[derive(Clone, Copy)]
+enum Api {
+    OpenAi {
+        takes_schema: bool,
+    },
+    /// Only its own API can enlarge the context, which by default is smaller than most questions.
+    Ollama {
+        /// The largest context of the model, in tokens.
+        limit: usize,
+    },
 }
 
 #[derive(Deserialize)]
@@ -81,6 +88,9 @@ impl Server {
         ca_file: Option<&Path>,
         fingerprint: Option<&str>,
     ) -> Result<Self, ModelError> {
+        if token.is_some() && url.starts_with("http://") && !is_loopback(url) {
+            return Err(ModelError::UnencryptedToken);
+        }
         let (tls, untrusted) = match (ca_file, fingerprint) {
             (None, None) => tls::client_config_adding(Vec::new()),
             _ => tls::client_config(ca_file, fingerprint),
@@ -99,30 +109,101 @@ impl Server {
             model: model.into(),
             token,
             untrusted,
-            rejects_schema: AtomicBool::new(false),
+            api: None,
+            lengths: Lengths::default(),
         })
     }
 
     /// Asks for a reply that has the given JSON schema. A server that rejects the schema is asked
     /// again without it, because the question describes the JSON too.
     pub(crate) async fn reply(
-        &self,
+        &mut self,
         messages: &[Message],
         schema: &Value,
     ) -> Result<String, ModelError> {
-        if !self.rejects_schema.load(Ordering::Relaxed) {
-            match self.request(messages, Some(schema)).await {
+        let api = match self.api {
+            Some(api) => api,
+            None => self.find_api().await?,
+        };
+        match *self.api.insert(api) {
+            Api::Ollama { limit } => self.chat(limit, messages, schema).await,
+            Api::OpenAi {
+                takes_schema: false,
+            } => self.complete(messages, None).await,
+            Api::OpenAi { takes_schema: true } => match self.complete(messages, Some(schema)).await
+            {
                 Err(ModelError::SchemaRejected(..)) => {
-                    self.rejects_schema.store(true, Ordering::Relaxed);
+                    self.api = Some(Api::OpenAi {
+                        takes_schema: false,
+                    });
+                    self.complete(messages, None).await
                 }
-                result => return result,
-            }
+                result => result,
+            },
         }
-        self.request(messages, None).await
     }
 
-    async fn request(
-        &self,
+    /// Only Ollama describes a model beside `/v1`.
+    async fn find_api(&self) -> Result<Api, ModelError> {
+        let other = Api::OpenAi { takes_schema: true };
+        if !self.chat_endpoint.ends_with(ollama::COMPLETIONS) {
+            return Ok(other);
+        }
+        match self
+            .send(Some(ollama::SHOW), &json!({"model": self.model}))
+            .await
+        {
+            Ok(body) => {
+                Ok(ollama::context_limit(&body).map_or(other, |limit| Api::Ollama { limit }))
+            }
+            Err(err @ ModelError::Transport(_)) => Err(err),
+            Err(_) => Ok(other),
+        }
+    }
+
+    /// Asks Ollama, with a larger context if the usual one is too small.
+    async fn chat(
+        &mut self,
+        limit: usize,
+        messages: &[Message],
+        schema: &Value,
+    ) -> Result<String, ModelError> {
+        let [usual, largest] = ollama::contexts(messages, limit);
+        let request = |context| ollama::request(&self.model, messages, schema, context);
+        let body = match self.send(Some(ollama::CHAT), &request(usual)).await {
+            Err(ModelError::ContextTooSmall(_)) if largest > usual => {
+                self.send(Some(ollama::CHAT), &request(largest)).await
+            }
+            result => result,
+        }?;
+        let chat: ollama::Chat =
+            serde_json::from_slice(&body).map_err(ModelError::NotACompletion)?;
+        self.lengths.check(messages, chat.prompt_eval_count)?;
+        match chat.done_reason.as_str() {
+            "length" => Err(ModelError::CutOff),
+            _ => Ok(chat.message.content),
+        }
+    }
+
+    /// Sends a request for a completion, or to a path of Ollama's own API.
+    async fn send(&self, own_path: Option<&str>, body: &Value) -> Result<Vec<u8>, ModelError> {
+        let url = match own_path {
+            Some(path) => self.chat_endpoint.replace(ollama::COMPLETIONS, path),
+            None => self.chat_endpoint.clone(),
+        };
+        let mut request = self.http.post(url).json(body);
+        if let Some(token) = &self.token {
+            request = request.bearer_auth(token.expose_secret());
+        }
+        let response = request.send().await.map_err(|err| self.transport(&err))?;
+        if !response.status().is_success() {
+            return Err(self.failure(response).await);
+        }
+        self.body(response).await
+    }
+
+    async fn complete(
+        &mut self,
         messages: &[Message],
         schema: Option<&Value>,
     ) -> Result<String, ModelError> {
@@ -132,18 +213,11 @@ impl Server {
             let format = json!({"name": "suggestion", "schema": schema});
             body["response_format"] = json!({"type": "json_schema", "json_schema": format});
         }
-        let mut request = self.http.post(&self.chat_endpoint).json(&body);
-        if let Some(token) = &self.token {
-            request = request.bearer_auth(token.expose_secret());
-        }
-        let response = request.send().await.map_err(|err| self.transport(&err))?;
-        if !response.status().is_success() {
-            return Err(self.failure(response).await);
-        }
-        let body = self.body(response).await?;
+        let body = self.send(None, &body).await?;
         let completion: Completion =
             serde_json::from_slice(&body).map_err(ModelError::NotACompletion)?;
-        check_length(messages, &completion.usage)?;
+        self.lengths
+            .check(messages, prompt_tokens(&completion.usage))?;
         let [choice] = completion.choices;
         let refusal = choice.message.refusal.filter(|text| !text.is_empty());
         match (refusal, choice.finish_reason.as_deref()) {
@@ -212,25 +286,14 @@ impl Server {
     }
 }
 
-/// Fails if the server counted too few tokens to have read the messages. Ollama cuts a prompt that
-/// exceeds the context, and answers what is left.
-fn check_length(messages: &[Message], usage: &Value) -> Result<(), ModelError> {
-    let count = |value: &Value| usize::try_from(value.as_u64()?).ok();
-    // Some servers report nothing, or zero, for a prompt that they have cached.
-    let Some(counted) = count(&usage["prompt_tokens"]).filter(|tokens| *tokens > 0) else {
-        return Ok(());
-    };
+/// Returns the tokens that the server has read, or 0 if it does not say.
+fn prompt_tokens(usage: &Value) -> usize {
+    let count = |value: &Value| value.as_u64().and_then(|count| usize::try_from(count).ok());
+    let counted = count(&usage["prompt_tokens"]).unwrap_or(0);
     // Cached tokens are part of that count, unless there are more of them.
-    let cached = count(&usage["prompt_tokens_details"]["cached_tokens"]);
-    let tokens = counted.saturating_add(cached.filter(|cached| *cached > counted).unwrap_or(0));
-    // A run of spaces can be one token.
-    let words = messages
-        .iter()
-        .flat_map(|message| message.text().split_whitespace());
-    let at_least = words.map(|word| word.len() + 1).sum::<usize>() / MAX_BYTES_PER_TOKEN;
-    match tokens < at_least {
-        true => Err(ModelError::Truncated { tokens, at_least }),
-        false => Ok(()),
+    match count(&usage["prompt_tokens_details"]["cached_tokens"]) {
+        Some(cached) if counted > 0 && cached > counted => counted.saturating_add(cached),
+        Some(_) | None => counted,
     }
 }
 

@@ -14,6 +14,7 @@ use std::fmt;
 use consent::Consent;
 pub(crate) use error::AskError;
 use model::{Destination, Model};
+use reading::Limits;
 
 use super::evidence::collect_within;
 use crate::{
@@ -84,10 +85,14 @@ impl Assistant {
     /// Describes what the user agrees to, beyond the question on display.
     pub(crate) fn terms(&self) -> String {
         let later = "Later questions to this destination are sent without asking.";
+        let namespaces = match self.config.namespaces.join(", ") {
+            others if others.is_empty() => "these namespaces".into(),
+            others => format!("these namespaces and of {others}"),
+        };
         match (self.config.max_rounds - 1) * MAX_READS_PER_ROUND {
             0 => later.into(),
             reads => format!(
-                "The model can then ask for up to {reads} more manifests and logs, which are masked and sent too. {later}"
+                "The model can then ask for up to {reads} more manifests and logs of {namespaces}, which are masked and sent too. {later}"
             ),
         }
     }
@@ -133,14 +138,15 @@ impl Assistant {
         if !self.has_consent() {
             return Err(AskError::NoConsent);
         }
-        let model = Model::open(&self.destination, &self.config).await?;
+        let mut model = Model::open(&self.destination, &self.config).await?;
         let (mut evidence, text) = question.into_parts();
+        let limits = Limits::new(&evidence, &self.config.namespaces, self.max_bytes() / 2);
         let mut messages = vec![Message::User(text)];
         let (mut conclusion, mut notes) = (None, Vec::new());
         let max_rounds = self.config.max_rounds;
         for round in 1..=max_rounds {
             progress(AskPhase::Asking { round, max_rounds });
-            let (reply, mut answer) = match self.answer(&model, &messages).await {
+            let (reply, mut answer) = match self.answer(&mut model, &messages).await {
                 Ok(answered) => answered,
                 Err(err) if conclusion.is_some() => {
                     notes.push(format!(
@@ -162,8 +168,7 @@ impl Assistant {
                 notes.push("The model asked for more reading after its last round.".into());
                 break;
             }
-            let room = self.max_bytes() / 2;
-            let read = reading::read(ctx, snapshot, &evidence, &requests, room, &progress).await;
+            let read = reading::read(ctx, snapshot, &evidence, &requests, &limits, &progress).await;
             notes.extend(read.notes());
             if has_cause && read.pieces.is_empty() {
                 break;
@@ -181,7 +186,7 @@ impl Assistant {
     /// Returns the model's reply, and the answer in it.
     async fn answer(
         &self,
-        model: &Model,
+        model: &mut Model,
         messages: &[Message],
     ) -> Result<(String, Answer), AskError> {
         let limit = self.config.timeout.0;

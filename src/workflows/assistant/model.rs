@@ -105,7 +105,7 @@ impl Model {
         })
     }
 
-    pub(super) async fn reply(&self, messages: &[Message]) -> Result<String, ModelError> {
+    pub(super) async fn reply(&mut self, messages: &[Message]) -> Result<String, ModelError> {
         match self {
             Self::Program(program) => program.reply(messages).await,
             Self::Server(server) => server.reply(messages, &answer_schema()).await,

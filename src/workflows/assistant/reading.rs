@@ -5,6 +5,7 @@ use crate::{
     domain::{LogKey, ObjectRef, Text},
     insight::{
         evidence::{EvidenceBundle, Format, Piece},
+        policy::wildcard::glob_matches,
         suggestion::{ReadRequest, Reading, find_object},
     },
     mask::Masked,
@@ -23,10 +24,49 @@ enum ReadError {
     NoObject(String),
     #[error("only a pod that is known has a log; expected pod/namespace/name")]
     NoPod,
+    #[error(
+        "the evidence has nothing of the namespace {0}; to allow it, add it to `namespaces` in [assistant]"
+    )]
+    OtherNamespace(Text),
     #[error("the evidence already has it")]
     Known,
     #[error(transparent)]
     Piece(#[from] PieceError),
+}
+
+/// What a model may read in each round.
+pub(super) struct Limits {
+    /// Patterns. Objects without a namespace need none.
+    namespaces: Vec<String>,
+    /// The texts of all pieces share them.
+    max_bytes: usize,
+}
+
+impl Limits {
+    /// `agreed` are the namespaces that the user allows besides those of the evidence.
+    pub(super) fn new(evidence: &EvidenceBundle, agreed: &[String], max_bytes: usize) -> Self {
+        let objects = evidence
+            .pieces
+            .iter()
+            .filter_map(|piece| piece.object.as_ref());
+        let own = objects
+            .chain([&evidence.subject])
+            .map(|object| object.key.namespace.to_string());
+        Self {
+            namespaces: own.chain(agreed.iter().cloned()).collect(),
+            max_bytes,
+        }
+    }
+
+    fn check(&self, object: &ObjectRef) -> Result<(), ReadError> {
+        let namespace = &object.key.namespace;
+        let mut allowed = self.namespaces.iter();
+        if namespace.is_empty() || allowed.any(|pattern| glob_matches(pattern, namespace)) {
+            Ok(())
+        } else {
+            Err(ReadError::OtherNamespace(namespace.clone()))
+        }
+    }
 }
 
 /// The result of the requests of one round.
@@ -46,21 +86,21 @@ impl Read {
     }
 }
 
-/// Reads what is not yet in the evidence. The texts of all pieces share `max_bytes`.
+/// Reads what is not yet in the evidence.
 pub(super) async fn read(
     ctx: &Ctx,
     snapshot: &Snapshot,
     known: &EvidenceBundle,
     requests: &[ReadRequest],
-    max_bytes: usize,
+    limits: &Limits,
     progress: &impl Fn(AskPhase),
 ) -> Read {
     let mut read = Read::default();
     for request in requests {
         progress(AskPhase::Reading(request.describe()));
-        let piece = piece(ctx, snapshot, &known.subject, request).await;
+        let piece = piece(ctx, snapshot, &known.subject, request, limits).await;
         let piece = piece.and_then(|piece| {
-            let piece = cut(piece, max_bytes / requests.len());
+            let piece = cut(piece, limits.max_bytes / requests.len());
             let mut earlier = known.pieces.iter().chain(&read.pieces);
             match earlier.any(|old| old.id == piece.id && old.text.contains(&piece.text)) {
                 true => Err(ReadError::Known),
@@ -84,11 +124,13 @@ async fn piece(
     snapshot: &Snapshot,
     subject: &ObjectRef,
     request: &ReadRequest,
+    limits: &Limits,
 ) -> Result<Piece, ReadError> {
     let named = find_object(&snapshot.inventory, subject, &request.object);
     let Some(object) = named.reference else {
         return Err(ReadError::NoObject(named.status.label()));
     };
+    limits.check(&object)?;
     if request.what == Reading::Manifest {
         return Ok(evidence::manifest(ctx, snapshot, &object).await?);
     }

@@ -27,7 +27,7 @@ fn the_first_question_to_a_destination_is_shown_exactly_and_needs_consent() {
 
     let again = home.diagnose(&["--ask"]);
     assert!(!again.stderr.contains("-----"), "{again:?}");
-    let request = &model.server.take_requests()[0];
+    let request = &model.take_questions()[0];
     assert!(
         request.starts_with("POST /v1/chat/completions ") && request.contains("Bearer madeup-key")
     );
@@ -61,7 +61,7 @@ fn in_a_terminal_only_yes_sends() {
         screen.send(typed);
         let (code, printed) = screen.end();
         assert!(code == 2 && printed.contains(expected), "{printed}");
-        assert_eq!(model.server.take_requests().len(), requests);
+        assert_eq!(model.take_questions().len(), requests);
     }
 }
 
@@ -88,4 +88,18 @@ fn a_bad_section_is_refused_at_its_line() {
             "{run:?}"
         );
     }
+}
+
+#[test]
+fn a_token_is_not_sent_unencrypted_to_another_host() {
+    // Only the form of the address counts here. This one, too, would stay on this machine.
+    let (model, home) = scripted(vec![says(good_answer())], "");
+    let config = model.config().replace("127.0.0.1", "0.0.0.0");
+    home.write(
+        "config.toml",
+        &format!("{config}token = {{ env = 'KEY' }}\n"),
+    );
+    let error = home.ask()["suggestion_error"].to_string();
+    assert!(error.contains("would travel unencrypted"), "{error}");
+    assert!(model.server.take_requests().is_empty());
 }

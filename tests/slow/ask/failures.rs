@@ -76,7 +76,7 @@ fn each_failure_of_a_server_is_explained_and_not_retried() {
     let plain = home.diagnose(&[]).stdout;
     for expected in messages {
         assert_fails(&home, &plain, expected);
-        assert_eq!(model.server.take_requests().len(), 1);
+        assert_eq!(model.take_questions().len(), 1);
     }
     assert!(elsewhere.server.take_requests().is_empty());
 }
@@ -104,6 +104,7 @@ fn an_answer_to_a_truncated_question_is_not_shown() {
     for (usage, is_truncated) in [
         (json!({"prompt_tokens": 200}), true),
         (json!({"prompt_tokens": 3000}), false),
+        (json!({"prompt_tokens": 4096}), true),
         (json!({"prompt_tokens": 0}), false),
         (
             json!({"prompt_tokens": 20, "prompt_tokens_details": cached}),
@@ -122,7 +123,7 @@ fn an_answer_to_a_truncated_question_is_not_shown() {
             "{usage}: {error}"
         );
         assert_eq!(
-            error.contains("OLLAMA_CONTEXT_LENGTH"),
+            error.contains("truncated the question"),
             is_truncated,
             "{usage}"
         );

@@ -3,6 +3,7 @@
 mod checks;
 mod consent;
 mod failures;
+mod ollama;
 mod question;
 mod rounds;
 mod setup;

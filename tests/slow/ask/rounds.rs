@@ -9,6 +9,7 @@ use crate::support::{
 };
 
 const UNUSED: &str = "only read on request";
+const AGREED: &str = "namespaces = ['oth*']\n";
 
 fn request() -> Value {
     json!({"read": [{"object": "cm/other/unused", "what": "manifest"}, {"object": "pod/shop/ghost", "what": "log"}]})
@@ -17,7 +18,7 @@ fn request() -> Value {
 #[test]
 fn what_a_model_asks_for_is_sent_and_can_be_quoted() {
     let answer = answer_with(json!({"quotes": [{"id": "?", "text": UNUSED}]}));
-    let (model, home) = scripted(vec![says(request()), says(answer)], "");
+    let (model, home) = scripted(vec![says(request()), says(answer)], AGREED);
     let suggestion = &home.ask()["suggestion"];
     let bodies = model.take_bodies();
     let messages: Vec<&str> = bodies.iter().map(last_message).collect();
@@ -40,6 +41,15 @@ fn what_a_model_asks_for_is_sent_and_can_be_quoted() {
 }
 
 #[test]
+fn another_namespace_is_not_read_unless_the_user_has_agreed() {
+    let (model, home) = scripted(vec![says(request()), says(good_answer())], "");
+    let notes = home.ask()["suggestion"]["notes"].to_string();
+    assert!(notes.contains("nothing of the namespace other"), "{notes}");
+    let sent = model.take_questions();
+    assert!(sent.len() == 2 && !sent.concat().contains(UNUSED));
+}
+
+#[test]
 fn the_rounds_are_bounded() {
     for rounds in [1, 3] {
         let (model, home) = scripted(vec![says(request())], &format!("max-rounds = {rounds}\n"));
@@ -55,7 +65,7 @@ fn an_answer_is_kept_if_a_later_round_fails() {
         says(answer_with(request())),
         Response::Status(429, String::new()),
     ];
-    let (_model, home) = scripted(responses, "");
+    let (_model, home) = scripted(responses, AGREED);
     let suggestion = &home.ask()["suggestion"];
     assert_eq!(suggestion["cause"], good_answer()["cause"]);
     assert!(suggestion["notes"].to_string().contains("Round 2 failed"));
@@ -89,7 +99,7 @@ fn a_command_reads_the_whole_conversation_and_may_wrap_its_answer() {
     let script =
         "if [ -e first ]; then cat > second; cat answer; else cat > first; cat request; fi";
     let home = Home::with_config(&format!(
-        "[assistant]\ncommand = ['sh', '-c', '{script}']\n"
+        "[assistant]\ncommand = ['sh', '-c', '{script}']\n{AGREED}"
     ));
     home.write("request", &request().to_string());
     let answer = answer_with(json!({"steps": ["Change the mode"], "edits": null}));

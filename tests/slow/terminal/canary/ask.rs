@@ -32,7 +32,10 @@ fn ask(config: &str, source: (&str, &Path)) -> String {
     let file = settings.path().join("config.toml");
     fs::write(
         &file,
-        format!("{config}\n{}token = {{ env = 'KEY' }}\n", model.config()),
+        format!(
+            "{config}\n{}token = {{ env = 'KEY' }}\nnamespaces = ['*']\n",
+            model.config()
+        ),
     )
     .unwrap();
     let mut command = Command::new(env!("CARGO_BIN_EXE_redbutton"));
