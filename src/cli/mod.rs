@@ -29,7 +29,10 @@ use clap::{CommandFactory, Parser, Subcommand};
 use crate::{
     config::TimeLimit,
     console::{self, NamedView},
-    runtime::{dump_input, incident_log, log, print::complain},
+    runtime::{
+        dump_input, incident_log, log,
+        print::{self, complain},
+    },
     sources::config_data::SecretAccess,
 };
 use commands::{
@@ -152,16 +155,12 @@ pub fn main() -> std::process::ExitCode {
         Ok(parsed) => parsed,
         Err(error) => {
             // help and version are not errors; everything else is a usage error
-            let exit = if error.use_stderr() {
-                Exit::Usage
-            } else {
-                Exit::Healthy
-            };
-            return if error.print().is_ok() {
-                exit.into()
-            } else {
-                Exit::Usage.into()
-            };
+            if error.use_stderr() {
+                error.print().ok();
+                return Exit::Usage.into();
+            }
+            print::print_with(|_| error.print());
+            return print::finish(Exit::Healthy).into();
         }
     };
     let serves_lab = cli.globals.demo || matches!(cli.command, Some(Command::Lab(_)));
@@ -184,7 +183,7 @@ pub fn main() -> std::process::ExitCode {
     let exit = runtime.block_on(dispatch(cli, view.as_ref()));
     // a source that hangs in a system call must not keep the program alive
     runtime.shutdown_timeout(std::time::Duration::from_millis(200));
-    exit.into()
+    print::finish(exit).into()
 }
 
 async fn dispatch(mut cli: Cli, view: Option<&NamedView>) -> Exit {

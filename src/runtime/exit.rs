@@ -15,6 +15,8 @@ pub enum Exit {
     Unreadable,
     /// The command line is invalid.
     Usage,
+    /// Standard output could not be written.
+    OutputFailed,
     /// The configuration is invalid.
     Config,
     /// A child command exited with this code.
@@ -31,6 +33,7 @@ impl Exit {
             Self::Critical => 2,
             Self::Unreadable => 3,
             Self::Usage => 64,
+            Self::OutputFailed => 74,
             Self::Config => 78,
             Self::Child(code) => code,
         }

@@ -1,34 +1,63 @@
-//! Print macros for commands. They mask secrets, and unlike `println!`, they do not panic when the
-//! reader closes the pipe (`redbutton report | head`): the remaining output is dropped and the exit
-//! code is unchanged.
+//! The output of subcommands. The macros mask secrets. If the reader closes the pipe, as in
+//! `redbutton report | head`, the rest is dropped. Any other failed write fails the subcommand.
 
-use std::io::Write;
+use std::{
+    io::{self, Write},
+    sync::OnceLock,
+};
 
+use super::exit::Exit;
 use crate::mask::Masked;
 
-/// Prints a line to standard output, ignoring a closed pipe.
+/// The first failure of the process's one standard output, like the error indicator of a C stream. It
+/// counts only at the end, because a full disk must not stop a change halfway.
+static FAILURE: OnceLock<io::Error> = OnceLock::new();
+
+/// Prints a line to standard output.
 macro_rules! say {
     ($($part:tt)*) => {
-        $crate::runtime::print::write_line(
-            &$crate::mask::Masked::printed(&format!($($part)*)),
-            std::io::stdout(),
-        )
+        $crate::runtime::print::print_line(&$crate::mask::Masked::printed(&format!($($part)*)))
     };
 }
 
-/// Prints a line to standard error, ignoring a closed pipe.
+/// Prints a line to standard error.
 macro_rules! complain {
     ($($part:tt)*) => {
-        $crate::runtime::print::write_line(
-            &$crate::mask::Masked::printed(&format!($($part)*)),
-            std::io::stderr(),
-        )
+        $crate::runtime::print::print_error(&$crate::mask::Masked::printed(&format!($($part)*)))
     };
 }
 
-/// Writes the text of one of the macros.
-pub(crate) fn write_line(text: &Masked<'_>, mut out: impl Write) {
-    writeln!(out, "{text}").ok();
+pub(crate) fn print_line(text: &Masked<'_>) {
+    print_with(|out| writeln!(out, "{text}"));
+}
+
+/// A failure here has no place to be reported.
+pub(crate) fn print_error(text: &Masked<'_>) {
+    writeln!(io::stderr(), "{text}").ok();
+}
+
+/// Writes to standard output. Nothing follows a failed write, so the output has no hole.
+pub(crate) fn print_with(write: impl FnOnce(&mut dyn Write) -> io::Result<()>) {
+    if FAILURE.get().is_some() {
+        return;
+    }
+    let mut out = io::stdout().lock();
+    if let Err(err) = write(&mut out).and_then(|()| out.flush()) {
+        FAILURE.get_or_init(|| err);
+    }
+}
+
+/// Returns the exit code of a subcommand that has ended with `exit`.
+pub(crate) fn finish(exit: Exit) -> Exit {
+    match FAILURE.get() {
+        Some(err) if err.kind() != io::ErrorKind::BrokenPipe => {
+            complain!(
+                "redbutton: the output is incomplete: cannot write to standard output: {err}"
+            );
+            Exit::OutputFailed
+        }
+        Some(_) | None => exit,
+    }
 }
 
 pub(crate) use complain;

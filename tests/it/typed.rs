@@ -9,7 +9,7 @@ use std::{
 use serde_json::json;
 use tempfile::TempDir;
 
-use crate::common::system::search_path;
+use crate::common::{run::Run, system::search_path};
 
 const CONFIG: &str = ".config/redbutton/config.toml";
 
@@ -250,6 +250,100 @@ fn a_journal_write_that_fails_halfway_leaves_no_torn_line() {
     let second = touch(&blocks, &format!("{}second", "./".repeat(1000)));
     assert!(!second.status.success() && !home.0.path().join("second").exists());
     assert_eq!(fs::read(&journal).unwrap(), before);
+}
+
+#[test]
+fn a_journal_that_cannot_be_written_is_named() {
+    let home = Home::new();
+    home.write(".config/redbutton/approved.txt", "touch *\n");
+    home.write(".local/state/redbutton", "a file in place of the directory");
+    let script = |line: &str| {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_redbutton"));
+        command
+            .args(line.split(' '))
+            .env_clear()
+            .env("HOME", home.0.path());
+        Run::of(
+            command
+                .env("PATH", search_path())
+                .current_dir(home.0.path()),
+        )
+    };
+    let run = script("run -- touch made");
+    assert!(
+        run.code == 3
+            && run.stderr.contains("journal.jsonl")
+            && run.stderr.contains("nothing was run"),
+        "{run:?}"
+    );
+    assert!(!home.0.path().join("made").exists());
+    home.expect("doctor", 3, "journal.jsonl cannot be written");
+}
+
+#[test]
+fn config_check_names_a_line_of_the_approved_list_that_cannot_be_read() {
+    let home = Home::new();
+    home.write(
+        ".config/redbutton/approved.txt",
+        "oc label *\n? oc label | tee\n",
+    );
+    home.expect(
+        "config check",
+        78,
+        "approved.txt:2: a pattern must be a single command",
+    );
+    home.expect("run --explain -- oc label node a b=c", 0, "ask");
+}
+
+#[test]
+fn output_that_cannot_be_written_is_a_failure_unless_its_reader_has_gone() {
+    let home = Home::new();
+    let run = |line: &str, output: Stdio| {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_redbutton"));
+        command.arg("--dump=~/dump.json").args(line.split(' '));
+        let ended = command
+            .env_clear()
+            .env("HOME", home.0.path())
+            .stdout(output)
+            .output()
+            .unwrap();
+        (
+            ended.status.code().unwrap(),
+            String::from_utf8(ended.stderr).unwrap(),
+        )
+    };
+    for line in [
+        "keys",
+        "report -o prometheus",
+        "report -o json",
+        "config schema",
+        "completions bash",
+        "man",
+        "--help",
+    ] {
+        let usual = run(line, Stdio::null());
+        let (reader, closed) = std::io::pipe().unwrap();
+        drop(reader);
+        assert_eq!(run(line, closed.into()), usual, "{line}");
+        // macOS lacks it
+        if let Ok(full) = fs::File::options().write(true).open("/dev/full") {
+            let (code, said) = run(line, full.into());
+            assert!(
+                code == 74 && said.contains("No space left"),
+                "{line}: {code}: {said}"
+            );
+        }
+    }
+}
+
+#[test]
+fn a_log_with_a_run_of_nuls_is_diagnosed() {
+    let home = Home::new();
+    let log = "starting\nFATAL cannot open /data/app.db: permission denied\n";
+    home.write("dump.json", log);
+    let (code, _) = home.run("diagnose");
+    home.write("dump.json", format!("starting\n\0\0\0\0{log}"));
+    home.expect("diagnose", code, "permission denied");
 }
 
 #[test]

@@ -4,7 +4,7 @@ use clap::{Args, Command};
 
 use crate::{
     cli::help,
-    runtime::{exit::Exit, print::complain},
+    runtime::{exit::Exit, print::print_with},
 };
 
 /// Print shell completions.
@@ -18,18 +18,16 @@ pub(crate) struct Completions {
 /// Prints the completions.
 #[must_use]
 pub(crate) fn run(args: &Completions, mut cli: Command) -> Exit {
-    clap_complete::generate(args.shell, &mut cli, "redbutton", &mut std::io::stdout());
+    // The generator panics if a write fails.
+    let mut script = Vec::new();
+    clap_complete::generate(args.shell, &mut cli, "redbutton", &mut script);
+    print_with(|out| out.write_all(&script));
     Exit::Healthy
 }
 
 /// Prints the manual page.
 #[must_use]
 pub(crate) fn man(cli: Command) -> Exit {
-    match help::write_man(cli, &mut std::io::stdout()) {
-        Ok(()) => Exit::Healthy,
-        Err(err) => {
-            complain!("redbutton: {err}");
-            Exit::Unreadable
-        }
-    }
+    print_with(|mut out| help::write_man(cli, &mut out));
+    Exit::Healthy
 }

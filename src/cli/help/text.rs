@@ -5,7 +5,7 @@ use clap::{Arg, Command};
 use super::{details, pages, summary, terms, usage};
 use crate::cli::output::listing::{WIDTH, entry, paragraph};
 
-const EXIT_CODES: &str = "Exit codes: 0 healthy, 1 warnings, 2 critical, 3 a source could not be read, 64 invalid command line, 78 invalid configuration.";
+const EXIT_CODES: &str = "Exit codes: 0 healthy, 1 warnings, 2 critical, 3 a source could not be read, 64 invalid command line, 74 the output could not be written, 78 invalid configuration.";
 
 /// Renders the help of the built command at `path`.
 pub(super) fn render(command: &Command, path: &str) -> String {

@@ -13,7 +13,7 @@ use tokio::process::Command;
 
 use crate::{
     redbutton::command::{ClearedCommand, KubeconfigChange, kubeconfig_changes},
-    runtime::{context::Ctx, snapshot::kube_settings},
+    runtime::{context::Ctx, file_error::FileError, snapshot::kube_settings},
     sources::kube::{KubeSettings, KubeconfigRef, pointer, server_of},
 };
 
@@ -149,16 +149,19 @@ fn set_kubeconfig(
 }
 
 fn write_context_file(context: &KubeconfigRef, ctx: &Ctx) -> io::Result<PathBuf> {
-    std::fs::create_dir_all(&ctx.paths.state)?;
     let text = serde_json::to_string(&context.kubeconfig)?;
     // named by content hash: consoles on different contexts get different files, and identical
     // content shares one
     let hash = hex::encode(&Sha256::digest(&text)[..8]);
     let path = ctx.paths.state.join(format!("context-{hash}.kubeconfig"));
-    if !std::fs::read_to_string(&path).is_ok_and(|existing| existing == text) {
-        std::fs::write(&path, text)?;
+    let write = || {
+        std::fs::create_dir_all(&ctx.paths.state)?;
+        std::fs::write(&path, &text)?;
         // `oc login` in a shell saves its token in the first file of the list
-        std::fs::set_permissions(&path, PermissionsExt::from_mode(0o600))?;
+        std::fs::set_permissions(&path, PermissionsExt::from_mode(0o600))
+    };
+    if !std::fs::read_to_string(&path).is_ok_and(|existing| existing == text) {
+        write().map_err(|err| io::Error::other(FileError::new(&path, err)))?;
     }
     Ok(path)
 }

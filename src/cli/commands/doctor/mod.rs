@@ -52,6 +52,13 @@ fn check_local_files(ctx: &Ctx, checklist: &mut Checklist) {
     }
     let audit = journal::of(ctx);
     let path = audit.path().display();
+    if let Err(err) = audit.check_writable() {
+        return checklist.fail(
+            Exit::Unreadable,
+            &format!("journal {path} cannot be written, so no change can be made: {err}"),
+            "free space there, make the directory writable, or name another with `dir` in [journal]",
+        );
+    }
     let found = match audit.verify() {
         Ok(found) => found,
         Err(err) => {

@@ -30,7 +30,7 @@ use crate::{
         context::{Ctx, Globals},
         exit::Exit,
         log,
-        print::{complain, say, write_line},
+        print::{complain, print_line, say},
         snapshot::Snapshot,
         terminal::at_terminal,
     },
@@ -94,7 +94,7 @@ pub(crate) async fn run(
     timeout: Option<TimeLimit>,
 ) -> Result<Exit, Exit> {
     if args.role {
-        write_line(&Masked::generated(READER_ROLE.trim_end()), io::stdout());
+        print_line(&Masked::generated(READER_ROLE.trim_end()));
         return Ok(Exit::Healthy);
     }
     if globals.dump.is_some() {

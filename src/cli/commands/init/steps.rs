@@ -1,7 +1,5 @@
 //! The commands that remain to be run on the servers. `init` itself changes no account or role.
 
-use std::io;
-
 use super::heading;
 use crate::{
     config::ProxmoxConfig,
@@ -9,7 +7,7 @@ use crate::{
     insight::addresses::FoundAddress,
     inventory::MonitoringServer,
     mask::Masked,
-    runtime::print::write_line,
+    runtime::print::print_line,
     text::{clean, shell_word},
 };
 
@@ -24,7 +22,7 @@ pub(super) fn print(steps: &[String]) {
     }
     heading("Steps that remain on the servers");
     for step in steps {
-        write_line(&Masked::generated(&format!("\n{step}")), io::stdout());
+        print_line(&Masked::generated(&format!("\n{step}")));
     }
 }
 

@@ -26,7 +26,7 @@ use crate::{
         context::{Ctx, DEMO_CHECKOUT_ONLY},
         exit::Exit,
         file_error::FileError,
-        print::{complain, say, write_line},
+        print::{complain, print_line, say},
         snapshot::{Snapshot, gather, kube_settings},
     },
     sources::kube::context_name,
@@ -136,7 +136,7 @@ fn generate(
     if common.print {
         for file in &scaffold.files {
             let text = format!("---\n# {}\n{}", file.path, file.text.trim_end());
-            write_line(&Masked::generated(&text), std::io::stdout());
+            print_line(&Masked::generated(&text));
         }
         complain!("{}", report(&verdict, &scaffold, &directory));
         return Ok(exit);

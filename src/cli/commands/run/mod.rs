@@ -9,10 +9,10 @@ use crate::{
     cli::confirm::{self, Reviewed},
     journal::Registry,
     redbutton::{
-        ImpactLevel, KeepOffer, OperationPlan, Rules, Tier,
+        ImpactLevel, KeepOffer, NotStarted, OperationPlan, Rules, Tier,
         command::{
             Assessment, BrokenRule, ClearedCommand, Judgement, Verdict, broken_rules, guard_shell,
-            is_asked, judge_line, judge_words, terminal_use,
+            is_asked, judge_line, judge_words, runs_freely, terminal_use,
         },
     },
     runtime::{
@@ -20,6 +20,7 @@ use crate::{
         cleared::begin::{BeginError, begin},
         context::Ctx,
         exit::Exit,
+        journal,
         print::complain,
         subprocess::{self, Process},
         terminal::{at_terminal, user},
@@ -129,6 +130,9 @@ async fn authorize(
     if is_asked(judgement) {
         check_can_ask(judgement, reason_to_ask(judgement)).inspect_err(|_| name_rules())?;
     }
+    if !runs_freely(judgement) {
+        check_journal(ctx)?;
+    }
     let is_routine = !is_asked(judgement)
         && judgement.tier <= Tier::Nudge
         && !Assessment::may_reach_data(judgement);
@@ -230,6 +234,19 @@ fn not_run(err: &dyn std::error::Error, exit: Exit) -> Exit {
     exit
 }
 
+/// Checks, before anyone is asked, that the command can be recorded.
+fn check_journal(ctx: &Ctx) -> Result<(), Exit> {
+    let journal = journal::of(ctx);
+    journal.check_writable().map_err(|source| {
+        let path = journal.path().to_owned();
+        complain!(
+            "redbutton: {}; nothing was run",
+            NotStarted::Journal { path, source }
+        );
+        Exit::Unreadable
+    })
+}
+
 /// Checks that there is a terminal to ask on, and a program to run afterwards.
 fn check_can_ask(judgement: &Judgement, reason: &str) -> Result<(), Exit> {
     let line = &judgement.line;
@@ -276,7 +293,7 @@ async fn execute(ctx: &Ctx, kubeconfig: Option<&KubeconfigRef>, cleared: Cleared
     let mut command = match subprocess::command(line, cleared.needs_shell(), ctx, kubeconfig) {
         Ok(command) => command,
         Err(err) => {
-            complain!("redbutton: {line}: {err}");
+            complain!("redbutton: {line}: {err}; nothing was run");
             return Exit::Unreadable;
         }
     };
