@@ -14,7 +14,13 @@ pub(crate) fn read(path: &Path) -> io::Result<String> {
 
 /// Like [`read`], for the bytes of a file.
 pub(crate) fn decode(bytes: &[u8]) -> io::Result<String> {
-    let text = Encoding::of(bytes).decode(bytes)?;
+    let encoding = Encoding::of(bytes);
+    // A large binary file is refused at its first NUL, without decoding the rest.
+    let end = match encoding {
+        Encoding::Utf8 => memchr::memchr(0, bytes).map_or(bytes.len(), |at| at + 1),
+        Encoding::Utf16Le | Encoding::Utf16Be => bytes.len(),
+    };
+    let text = encoding.decode(&bytes[..end])?;
     if let Some((before, _)) = text.split_once('\0') {
         return Err(invalid(before, "a NUL character"));
     }
