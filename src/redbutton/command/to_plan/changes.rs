@@ -137,7 +137,8 @@ pub(super) fn of(command: &Command, call: &Call, inventory: &Inventory) -> Optio
                 .collect(),
         );
     }
-    let changes = reader.manifests(call)?.into_iter().map(|manifest| {
+    // kubectl refuses a document that names no object, such as a kustomization
+    let changes = reader.manifests(call)?.into_iter().filter_map(|manifest| {
         let object = manifest.object(&scope, inventory)?;
         let own = if manifest.is_patched && !manifest.value.to_string().contains("ownerReferences")
         {
@@ -147,7 +148,7 @@ pub(super) fn of(command: &Command, call: &Call, inventory: &Inventory) -> Optio
         };
         Some(change(object, fields.clone().unwrap_or(own)))
     });
-    changes.collect()
+    Some(changes.collect())
 }
 
 fn patches(call: &Call, reader: &mut Reader<'_>) -> Fields {

@@ -172,3 +172,10 @@ fn nothing_is_promised_about_manifests_that_are_not_read() {
     let explained = objects.explain("oc get pv -o yaml | sed s/Retain/Delete/ | oc apply -f -");
     assert_says(&explained, "Within reach: db/data", "stay");
 }
+
+#[test]
+fn a_document_that_names_no_object_leaves_the_others_known() {
+    let map = "{apiVersion: v1, kind: ConfigMap, metadata: {name: a, namespace: db}}";
+    let line = format!("oc apply -f - <<'EOF'\nresources: [map.yaml]\n---\n{map}\nEOF");
+    assert_loses_data(&web(), &line, false);
+}
