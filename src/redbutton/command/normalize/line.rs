@@ -112,6 +112,11 @@ impl Statement {
         self.words.first().map_or("", |word| tool_name(&word.text))
     }
 
+    /// Its standard input, if the line contains that.
+    pub(super) fn input(&self) -> Option<String> {
+        self.simple.input.clone()
+    }
+
     pub(super) fn has_input(&self) -> bool {
         self.simple.piped || self.simple.input.is_some()
     }

@@ -10,10 +10,10 @@ use std::path::PathBuf;
 
 use super::{
     Judgement, Part, Simple, Verdict, Word,
-    catalog::{cluster_tool, find_tool, invocation::Call},
+    catalog::{catalog, cluster_tool, find_tool, invocation::Call},
     classify::{is_unknown, remote_exec::exec_command, unwrap},
     lex,
-    words::{base_name, joined, texts},
+    words::{after_flags, base_name, joined, texts},
 };
 use crate::{inventory::Inventory, redbutton::Tier};
 use line::{Statement, statements};
@@ -282,6 +282,23 @@ pub(super) fn carriers(judgement: &Judgement, context: Context<'_>) -> Vec<Comma
         (own_parts[index].is_none() && command.call()?.tool.cluster).then_some(command)
     };
     statements.iter().enumerate().filter_map(carrier).collect()
+}
+
+/// Returns the calls of `ssh` in a line, each with its host.
+pub(super) fn ssh_calls(judgement: &Judgement) -> Vec<(String, Simple)> {
+    let call = |statement: Statement| {
+        let start = texts(&statement.words).position(|word| base_name(word) == "ssh")?;
+        let words = &statement.words[start..];
+        let address = after_flags(&catalog().remote_exec.ssh, &words[1..]).first()?;
+        let host = address.text.rsplit('@').next()?.to_owned();
+        let simple = Simple {
+            words: words.to_vec(),
+            input: statement.input(),
+            ..Simple::default()
+        };
+        Some((host, simple))
+    };
+    statements(judgement).into_iter().filter_map(call).collect()
 }
 
 /// Returns the words that may name the hosts on which a line changes something through `ssh`.

@@ -1,4 +1,5 @@
-//! Finds what `oc exec`, `rsh`, `debug`, `cp` and `rsync` reach in a container or on a node.
+//! Finds what `oc exec`, `rsh`, `debug`, `cp` and `rsync` reach in a container or on a node, and what
+//! `ssh` destroys on a node.
 
 use std::path::{Path, PathBuf};
 
@@ -15,9 +16,11 @@ use crate::{
             Judgement,
             catalog::invocation::Call,
             classify::unwrap,
-            normalize::{Context, PodCall, pod_calls},
+            normalize::{Context, PodCall, pod_calls, ssh_calls},
         },
-        planner::impact::{files::FileAccess, ownership::EVERY_NAME, reach::Extent},
+        planner::impact::{
+            files::FileAccess, ownership::EVERY_NAME, reach::Extent, write_scope::is_host_of,
+        },
     },
 };
 
@@ -36,6 +39,7 @@ pub(super) fn add_files(
     inventory: &Inventory,
     context: Context<'_>,
 ) {
+    add_files_of_nodes(line, judgement, inventory);
     for found in pod_calls(judgement, context) {
         let Some(call) = found.call.call() else {
             continue;
@@ -62,6 +66,24 @@ pub(super) fn add_files(
                 object,
                 container: container.map(Into::into),
                 destroyed: write.destroyed.clone(),
+            }));
+        }
+    }
+}
+
+/// Any other host has no volume that is known here.
+fn add_files_of_nodes(line: &mut Reached, judgement: &Judgement, inventory: &Inventory) {
+    for (host, command) in ssh_calls(judgement) {
+        let mut names = inventory.nodes.iter().map(|node| node.meta.name());
+        let Some(node) = names.find(|name| is_host_of(inventory, &host, name)) else {
+            continue;
+        };
+        let destroyed = destroyed_by(&unwrap(&command));
+        if !destroyed.is_empty() {
+            line.add(Extent::Files(FileAccess {
+                object: ObjectRef::new(Kind::Node.as_str(), "", node),
+                container: None,
+                destroyed,
             }));
         }
     }

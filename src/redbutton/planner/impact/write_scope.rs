@@ -221,7 +221,7 @@ fn contains(inventory: &Inventory, scope: &WriteScope, pvc: &Claim) -> bool {
 }
 
 /// Whether a host is the address of a node, or its name with or without a domain.
-fn is_host_of(inventory: &Inventory, host: &str, node: &Text) -> bool {
+pub(in crate::redbutton) fn is_host_of(inventory: &Inventory, host: &str, node: &Text) -> bool {
     let has_domain = |long: &str, short: &str| {
         long.strip_prefix(short)
             .is_some_and(|domain| domain.starts_with('.'))

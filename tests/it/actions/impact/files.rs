@@ -122,7 +122,9 @@ fn a_command_on_a_node_reaches_its_local_volumes() {
             "PersistentVolume",
             json!({"spec": {"csi": null, "claimRef": {"namespace": "db", "name": "data"}, "nodeAffinity": affinity}}),
         );
-        on_node.patch("PersistentVolume", json!({"spec": source}))
+        on_node
+            .patch("PersistentVolume", json!({"spec": source}))
+            .add("v1", "Node", "/blade1", json!({}))
     };
     let in_folder = local(json!({"local": {"path": "/var/mnt/data"}}));
     let of_driver = local(json!({"csi": {"driver": "topolvm.io"}}));
@@ -141,6 +143,14 @@ fn a_command_on_a_node_reaches_its_local_volumes() {
         for (objects, is_lost) in [&in_folder, &of_driver].into_iter().zip(lost) {
             assert_loses_data(objects, &format!("oc debug node/{rest}"), is_lost);
         }
+    }
+    for (line, is_lost) in [
+        ("ssh core@blade1 sudo rm -rf /var/mnt/data", true),
+        ("ssh -p 22 blade1 'sudo lvremove -f vg1/data'", true),
+        ("ssh core@blade1 sudo rm /etc/motd", false),
+        ("ssh nas rm -rf /var/mnt/data", false),
+    ] {
+        assert_loses_data(&in_folder, line, is_lost);
     }
 }
 

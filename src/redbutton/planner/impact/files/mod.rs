@@ -194,7 +194,7 @@ fn volumes_at<'a>(container: &'a Container, path: &Path) -> Vec<&'a Text> {
     let mounts = container
         .mounts
         .iter()
-        .map(|it| (&it.volume, &it.path, it.read_only));
+        .map(|mount| (&mount.volume, &mount.path, mount.read_only));
     let devices = container
         .devices
         .iter()
