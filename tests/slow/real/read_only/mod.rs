@@ -77,6 +77,8 @@ impl Calls {
         for (row, arguments) in cases {
             let plain = format!("{} {arguments}", verb.name);
             let only_reads = is_read_only(program, &plain);
+            // A group of subcommands only prints its help, so it needs no case.
+            let is_known = is_listed || (verb.has_subcommands && only_reads);
             for (spelling, flags) in verb
                 .spellings
                 .iter()
@@ -89,7 +91,7 @@ impl Calls {
                     continue;
                 }
                 self.read_only.insert(line);
-                if !is_listed && !(verb.has_subcommands && only_reads) {
+                if !is_known {
                     self.unknown.insert(verb.name.clone());
                 } else if !only_reads {
                     self.writing.insert(row, plain.clone());
