@@ -121,7 +121,10 @@ impl TypedCommand {
                 format!("Push to Git, which can delete {}", counted(pvcs, "PVC"))
             }
             pvcs if pvcs == emptied => {
-                format!("Remove or overwrite files of {}", counted(pvcs, "PVC"))
+                format!(
+                    "Run a command that can destroy files of {}",
+                    counted(pvcs, "PVC")
+                )
             }
             pvcs => format!("Run a command that can delete {}", counted(pvcs, "PVC")),
         };

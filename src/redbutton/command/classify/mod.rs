@@ -21,6 +21,8 @@ mod variables;
 mod wrappers;
 mod xargs;
 
+pub(super) use shells::command_text;
+
 use super::{
     Line, Simple, Word,
     catalog::keywords,

@@ -55,7 +55,7 @@ pub(in crate::redbutton::command) fn shell(
 
 /// The argument of `-c`: the first word after it that is not a flag, as in `bash -c -o pipefail --
 /// TEXT`.
-fn command_text(arguments: &[Word]) -> Option<&Word> {
+pub(in crate::redbutton::command) fn command_text(arguments: &[Word]) -> Option<&Word> {
     let at = texts(arguments).position(|text| {
         text == "--command"
             || (text.starts_with('-') && !text.starts_with("--") && text.contains('c'))

@@ -58,6 +58,15 @@ pub struct Simple {
     pub input: Option<String>,
 }
 
+impl Simple {
+    /// Whether a file or another command provides its standard input, and the line does not show it.
+    pub(crate) fn has_unread_input(&self) -> bool {
+        let reads_file =
+            |redirect: &Redirect| !redirect.writes && redirect.target.text != "/dev/null";
+        self.input.is_none() && (self.piped || self.redirects.iter().any(reads_file))
+    }
+}
+
 /// A line: its simple commands and the lines inside substitutions.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Line {

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use super::{Context, Stdin, flags, tool_name};
+use super::{Context, Stdin, flags, script, tool_name};
 use crate::redbutton::{
     Tier,
     command::{
@@ -16,27 +16,6 @@ use crate::redbutton::{
 /// Wrappers that change neither the user, the directory nor the environment of a command.
 const LOCAL_WRAPPERS: [&str; 9] = [
     "command", "exec", "gtimeout", "ionice", "nice", "nohup", "stdbuf", "time", "timeout",
-];
-const SHELLS: [&str; 6] = ["ash", "bash", "dash", "fish", "sh", "zsh"];
-/// Tools that do whatever their files say.
-const RUNNERS: [&str; 17] = [
-    ".",
-    "ansible-playbook",
-    "flux",
-    "helmfile",
-    "just",
-    "make",
-    "node",
-    "perl",
-    "pulumi",
-    "python",
-    "python3",
-    "ruby",
-    "source",
-    "task",
-    "terraform",
-    "terragrunt",
-    "tofu",
 ];
 /// Builtins that change the shell in ways that are not followed.
 const SHELL_STATE: [&str; 12] = [
@@ -121,14 +100,12 @@ impl Statement {
         self.simple.piped || self.simple.input.is_some()
     }
 
+    pub(super) fn has_unread_input(&self) -> bool {
+        self.simple.has_unread_input()
+    }
+
     pub(super) fn is_script(&self) -> bool {
-        let (name, Some(program)) = (self.name(), self.words.first()) else {
-            return false;
-        };
-        let runs_file = SHELLS.contains(&name) && (self.words.len() > 1 || self.simple.piped);
-        let is_own_file = program.text.contains('/') && find_tool(name).is_none();
-        let has_extension = [".sh", ".py"].iter().any(|end| name.ends_with(end));
-        runs_file || is_own_file || has_extension || program.dynamic || RUNNERS.contains(&name)
+        script::is_script(&self.words, self.simple.piped)
     }
 
     fn verb(&self) -> Option<&str> {

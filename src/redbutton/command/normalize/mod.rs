@@ -5,6 +5,7 @@
 
 mod flags;
 mod line;
+pub(super) mod script;
 
 use std::path::PathBuf;
 
@@ -215,6 +216,7 @@ impl PodCall {
             inner: Simple {
                 words: inner,
                 input: simple.input.clone(),
+                piped: simple.has_unread_input(),
                 ..Simple::default()
             },
         })
@@ -227,12 +229,8 @@ pub(super) fn pod_calls(judgement: &Judgement, context: Context<'_>) -> Vec<PodC
     let Some(worst) = worst.filter(|part| part.tier > Tier::Observe) else {
         return Vec::new();
     };
-    let mut parts: Vec<&Part> = judgement.parts.iter().collect();
     let statements = statements(judgement);
-    let own_parts: Vec<_> = statements
-        .iter()
-        .map(|it| take_part(&mut parts, it))
-        .collect();
+    let own_parts = own_parts(judgement, &statements);
     let substitutions = lex(&judgement.line).nested.into_iter();
     let mut wrappers: Vec<Simple> = substitutions.flat_map(|line| lex(&line).commands).collect();
     let mut calls = Vec::new();
@@ -241,8 +239,11 @@ pub(super) fn pod_calls(judgement: &Judgement, context: Context<'_>) -> Vec<PodC
             words: statement.words.clone(),
             input: match line::stdin(&statements, index) {
                 Stdin::Text(text) => Some(text),
-                _ => None,
+                Stdin::Unknown | Stdin::Files(_) | Stdin::Kustomization(_) | Stdin::Generated => {
+                    None
+                }
             },
+            piped: statement.has_unread_input(),
             ..Simple::default()
         };
         match PodCall::new(&simple, worst, context, statement.has_shell) {
@@ -254,10 +255,13 @@ pub(super) fn pod_calls(judgement: &Judgement, context: Context<'_>) -> Vec<PodC
             None => wrappers.push(simple),
         }
     }
-    for simple in wrappers.iter().flat_map(|wrapper| unwrap(wrapper).commands) {
-        if let Some(mut found) = PodCall::new(&simple, worst, context, true) {
-            found.call.is_here = false;
-            calls.push(found);
+    for wrapper in &wrappers {
+        for simple in unwrap(wrapper).commands {
+            if let Some(mut found) = PodCall::new(&simple, worst, context, true) {
+                found.call.is_here = false;
+                found.inner.piped |= wrapper.has_unread_input();
+                calls.push(found);
+            }
         }
     }
     calls
@@ -269,12 +273,8 @@ pub(super) fn carriers(judgement: &Judgement, context: Context<'_>) -> Vec<Comma
     let Some(worst) = judgement.parts.iter().max_by_key(|part| part.tier) else {
         return Vec::new();
     };
-    let mut parts: Vec<&Part> = judgement.parts.iter().collect();
     let statements = statements(judgement);
-    let own_parts: Vec<_> = statements
-        .iter()
-        .map(|statement| take_part(&mut parts, statement))
-        .collect();
+    let own_parts = own_parts(judgement, &statements);
     let carrier = |(index, statement): (usize, &Statement)| {
         let own = statement.words.split(|word| word.text == "--").next()?;
         let mut command = Command::new(own, worst, context, statement.has_shell)?;
@@ -294,6 +294,7 @@ pub(super) fn ssh_calls(judgement: &Judgement) -> Vec<(String, Simple)> {
         let simple = Simple {
             words: words.to_vec(),
             input: statement.input(),
+            piped: statement.has_unread_input(),
             ..Simple::default()
         };
         Some((host, simple))
@@ -320,6 +321,15 @@ pub(super) fn remote_hosts(judgement: &Judgement) -> Vec<String> {
         }
     }
     hosts
+}
+
+/// Returns the most severe part of each statement.
+fn own_parts<'j>(judgement: &'j Judgement, statements: &[Statement]) -> Vec<Option<&'j Part>> {
+    let mut parts: Vec<&Part> = judgement.parts.iter().collect();
+    statements
+        .iter()
+        .map(|statement| take_part(&mut parts, statement))
+        .collect()
 }
 
 /// Removes the parts that belong to a statement, and returns the most severe.

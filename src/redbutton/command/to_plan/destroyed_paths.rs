@@ -2,19 +2,26 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::redbutton::command::{
-    Part, Simple, Verdict,
-    arguments::Arguments,
-    catalog::catalog,
-    classify::Unwrapped,
-    words::{base_name, joined},
+use crate::redbutton::{
+    command::{
+        Part, Simple, Verdict,
+        arguments::Arguments,
+        catalog::catalog,
+        classify::Unwrapped,
+        normalize::script::runs_unread_code,
+        words::{base_name, joined},
+    },
+    planner::impact::files::Destroyed,
 };
 
 /// Stands for a path that is not known.
 const ANYWHERE: &str = "/";
 
-/// Returns the paths whose content is lost. They may be relative.
-pub(super) fn destroyed_by(inner: &Unwrapped) -> Vec<PathBuf> {
+/// Programs that remove or replace a symbolic link, and not what it points to.
+const KEEP_LINK_TARGETS: [&str; 3] = ["rm", "sed", "unlink"];
+
+pub(super) fn destroyed_by(inner: &Unwrapped) -> Vec<Destroyed> {
+    let is_fed = inner.commands.first().is_some_and(Simple::has_unread_input);
     let mut directory = PathBuf::new();
     let mut paths = Vec::new();
     let mut unexplained: Vec<&Part> = inner
@@ -25,7 +32,7 @@ pub(super) fn destroyed_by(inner: &Unwrapped) -> Vec<PathBuf> {
     // where the last `find` looks, which is where its `{}` and its output lie
     let mut found = vec![ANYWHERE];
     for command in &inner.commands {
-        paths.extend(truncated(command).map(|path| known_part(&directory, path)));
+        paths.extend(truncated(command).map(|path| content(&directory, path)));
         let Some((program, arguments)) = command.words.split_first() else {
             continue;
         };
@@ -44,12 +51,19 @@ pub(super) fn destroyed_by(inner: &Unwrapped) -> Vec<PathBuf> {
         if let Some(lost) = lost_files(program, arguments, &found) {
             let text = joined(&command.words);
             unexplained.retain(|part| part.command != text);
-            paths.extend(lost.into_iter().map(|path| known_part(&directory, path)));
+            let destroyed = if KEEP_LINK_TARGETS.contains(&program) {
+                entry
+            } else {
+                content
+            };
+            paths.extend(lost.into_iter().map(|path| destroyed(&directory, path)));
+        } else if runs_unread_code(command, is_fed) {
+            paths.push(Destroyed::ByScript(program.to_owned()));
         }
     }
     // Only a database knows where it stores what `DROP` removes.
     if !unexplained.is_empty() {
-        paths.push(ANYWHERE.into());
+        paths.push(Destroyed::Content(ANYWHERE.into()));
     }
     paths
 }
@@ -150,8 +164,22 @@ fn extracts(arguments: Arguments<'_>) -> bool {
     arguments.has(&["-x", "--extract"]) || modes.is_some_and(|modes| modes.contains('x'))
 }
 
+pub(super) fn content(directory: &Path, path: &str) -> Destroyed {
+    Destroyed::Content(known_part(directory, path))
+}
+
+/// A path that ends in a slash, or in something unknown, leads through its last known segment.
+pub(super) fn entry(directory: &Path, path: &str) -> Destroyed {
+    let known = known_part(directory, path);
+    if known == directory.join(path) && !path.ends_with(['/', '.']) {
+        Destroyed::Entry(known)
+    } else {
+        Destroyed::Content(known)
+    }
+}
+
 /// Returns a path up to the first segment that a shell fills in by other means than `*`.
-pub(super) fn known_part(directory: &Path, path: &str) -> PathBuf {
+fn known_part(directory: &Path, path: &str) -> PathBuf {
     const FILLED_IN: [char; 6] = ['$', '`', '~', '?', '[', '{'];
     let whole = directory.join(path);
     let known: PathBuf = whole

@@ -1,10 +1,10 @@
 //! Finds what `oc exec`, `rsh`, `debug`, `cp` and `rsync` reach in a container or on a node, and what
 //! `ssh` destroys on a node.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use super::{
-    destroyed_paths::{destroyed_by, known_part},
+    destroyed_paths::{content, destroyed_by, entry},
     extent::{Reached, has_flag, scope},
 };
 use crate::{
@@ -19,7 +19,10 @@ use crate::{
             normalize::{Context, PodCall, pod_calls, ssh_calls},
         },
         planner::impact::{
-            files::FileAccess, ownership::EVERY_NAME, reach::Extent, write_scope::is_host_of,
+            files::{Destroyed, FileAccess},
+            ownership::EVERY_NAME,
+            reach::Extent,
+            write_scope::is_host_of,
         },
     },
 };
@@ -30,7 +33,7 @@ struct Write<'w> {
     object: Option<&'w str>,
     /// The namespace in `NAMESPACE/POD:PATH`.
     namespace: Option<&'w str>,
-    destroyed: Vec<PathBuf>,
+    destroyed: Vec<Destroyed>,
 }
 
 pub(super) fn add_files(
@@ -120,15 +123,15 @@ impl<'w> Write<'w> {
         let name = Path::new(source).file_name().unwrap_or_default();
         let is_named =
             path.ends_with('/') && !source.ends_with(['/', '.']) && !has_flag(call, &["--delete"]);
-        let path = if is_named {
-            format!("{path}{}", name.display())
+        let destroyed = if is_named {
+            entry(Path::new(""), &format!("{path}{}", name.display()))
         } else {
-            path.to_owned()
+            content(Path::new(""), path)
         };
         Some(Self {
             object: Some(pod),
             namespace,
-            destroyed: vec![known_part(Path::new(""), &path)],
+            destroyed: vec![destroyed],
         })
     }
 

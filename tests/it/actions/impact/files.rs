@@ -50,6 +50,47 @@ fn removing_or_overwriting_files_of_a_pvc_falls_under_the_backup_rule() {
 }
 
 #[test]
+fn a_script_that_is_not_read_may_destroy_any_file() {
+    for line in [
+        "oc -n db exec web-1-a -- /scripts/reset.sh",
+        "oc -n db exec web-1-a -- ./migrate",
+        "oc -n db exec web-1-a -- sh -e /scripts/reset",
+        "oc -n db exec web-1-a -- sh -c '. /scripts/reset'",
+        "oc -n db exec web-1-a -- sh -c \"$RESET\"",
+        "oc -n db exec web-1-a -- sh -c 'curl -s https://files.example/reset | sh'",
+        "oc -n db exec web-1-a -- python3 manage.py flush",
+        "oc -n db exec web-1-a -- psql -f /scripts/reset",
+        "oc -n db exec -i web-1-a -- sh < reset.sh",
+        "oc -n db exec -i web-1-a -- sh -c 'mysql shop' < dump.sql",
+        "zcat dump.gz | oc -n db exec -i web-1-a -- psql shop",
+        "ssh admin oc exec -i web -- sh < reset.sh",
+    ] {
+        assert_eq!(kept().explain(line)["override_required"], true, "{line}");
+    }
+    let explained = kept().explain("oc -n db exec web-1-a -- /scripts/reset.sh");
+    assert_says(&explained, "what `reset.sh` runs", "is a link");
+}
+
+#[test]
+fn a_path_outside_the_mounts_may_be_a_link_into_a_pvc() {
+    for rest in [
+        "exec web-1-a -- rm -rf /app/content/uploads",
+        "exec web-1-a -- rm -rf /srv/content/",
+        "exec web-1-a -- sh -c 'cd /srv/content && rm -rf *'",
+        "exec web-1-a -- sh -c ': > /etc/shop.db'",
+        "cp db web-1-a:/app/content/",
+    ] {
+        assert_loses_data(&kept(), &format!("oc -n db {rest}"), true);
+    }
+    let explained = kept().explain("oc -n db exec web-1-a -- rm /app/content/db");
+    assert_says(
+        &explained,
+        "whether /app/content is a link into a volume",
+        "` runs",
+    );
+}
+
+#[test]
 fn what_destroys_no_file_of_a_pvc_needs_no_override() {
     for rest in [
         "exec web-1-a -- rm -rf /srv/database",
@@ -64,6 +105,15 @@ fn what_destroys_no_file_of_a_pvc_needs_no_override() {
         "exec web-1-a -- tar czf /tmp/db.tgz -C /srv/data .",
         "exec web-1-a -- sed -i s/a/b/ /etc/config",
         "exec web-1-a -- kill -9 1",
+        "exec web-1-a -- /bin/touch /srv/data/new",
+        "exec web-1-a -- /bin/sh -c '/bin/rm /tmp/cache/a'",
+        "exec web-1-a -- python3 --version",
+        "exec web-1-a -c proxy -- /scripts/reset.sh",
+        "exec -it web-1-a -- bash -l",
+        "exec -it web-1-a -- psql shop",
+        "exec -i web-1-a -- sh -c 'cat > /tmp/a' < a",
+        "exec -i web-1-a -- sh <<'EOF'\ntouch /srv/data/new\nEOF",
+        "cp tool web-1-a:/usr/local/bin/tool",
         "cp tool web-1-a:/tmp/tool",
         "cp tool web-1-a:/",
         "cp web-1-a:/srv/data/db db",
@@ -76,7 +126,7 @@ fn what_destroys_no_file_of_a_pvc_needs_no_override() {
 fn the_pvcs_of_a_pod_are_named_unless_the_command_only_reads() {
     let objects = kept();
     for rest in [
-        "exec web-1-a -- ./migrate",
+        "exec web-1-a -- shopctl reload",
         "rsh web-1-a",
         "debug deploy/web",
         "cp a web-1-a:/tmp/a",
@@ -132,6 +182,8 @@ fn a_command_on_a_node_reaches_its_local_volumes() {
         ("blade1 -- chroot /host lvremove -f vg1/data", [true, true]),
         ("blade1 -- chroot /host wipefs -a /dev/sdb", [true, true]),
         ("blade1 -- rm -rf /host/var/mnt", [true, true]),
+        ("blade1 -- chroot /host rm -rf /mnt/data", [true, true]),
+        ("blade1 -- chroot /host sh /root/wipe", [true, true]),
         ("blade1 -- chroot /host rm -rf /var/other", [false, true]),
         ("blade1 -- chroot /host rm /etc/motd", [false, false]),
         ("blade1 -- chroot /host systemctl reboot", [false, false]),

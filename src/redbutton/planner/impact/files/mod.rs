@@ -2,21 +2,20 @@
 //! applies to those whose files it destroys.
 
 mod node;
+mod paths;
 
 use std::{
-    collections::BTreeMap,
-    path::{Component, Path, PathBuf},
+    collections::{BTreeMap, BTreeSet},
+    path::{Path, PathBuf},
 };
 
+use self::paths::{possible_link, volumes_at};
 use super::{backup::of_backup, cascade, context::ImpactContext, ownership::Deletion};
 use crate::{
     domain::{
         Claim, Container, Key, Kind, Labels, Object, ObjectRef, PodSpec, Text, VolumeSource, ago,
     },
-    insight::{
-        policy::wildcard::glob_matches,
-        volumes::{backup::BackupStatus, keeping::temporary_use},
-    },
+    insight::volumes::{backup::BackupStatus, keeping::temporary_use},
     inventory::Inventory,
     redbutton::{
         DataAtRisk, ImpactLevel, ImpactLine, OperationPlan,
@@ -30,12 +29,62 @@ pub(in crate::redbutton) struct FileAccess {
     /// A node, a pod, or an object of which the client picks or copies a pod.
     pub object: ObjectRef,
     pub container: Option<String>,
-    /// The paths that it removes or overwrites. They may be relative, and `*` matches any text.
-    pub destroyed: Vec<PathBuf>,
+    pub destroyed: Vec<Destroyed>,
 }
 
-/// The PVCs within reach, each with whether files of it are destroyed.
-type Reached = BTreeMap<Key, bool>;
+/// What a command removes or overwrites. A path may be relative, and `*` matches any text.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(in crate::redbutton) enum Destroyed {
+    /// A file or a directory. If it is a symbolic link, its target stays.
+    Entry(PathBuf),
+    /// Whatever the path leads to.
+    Content(PathBuf),
+    /// Anything, because this program runs code that is not read.
+    ByScript(String),
+}
+
+impl Destroyed {
+    fn path(&self) -> &Path {
+        match self {
+            Self::Entry(path) | Self::Content(path) => path,
+            Self::ByScript(_) => Path::new("/"),
+        }
+    }
+
+    /// Its effect on a volume that has its path.
+    fn effect(&self) -> Effect {
+        match self {
+            Self::Entry(_) | Self::Content(_) => Effect::Destroys,
+            Self::ByScript(program) => Effect::MayDestroy {
+                unknown: format!("what `{program}` runs"),
+            },
+        }
+    }
+}
+
+/// What a command does to the files of a PVC, from the mildest to the worst.
+#[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
+enum Effect {
+    #[default]
+    CanWrite,
+    MayDestroy {
+        unknown: String,
+    },
+    Destroys,
+}
+
+/// The PVCs within reach, each with the worst effect on it.
+#[derive(Default)]
+struct Reached(BTreeMap<Key, Effect>);
+
+impl Reached {
+    fn add(&mut self, pvc: Key, effect: Effect) {
+        let worst = self.0.entry(pvc).or_default();
+        if effect > *worst {
+            *worst = effect;
+        }
+    }
+}
 
 impl FileAccess {
     pub(super) fn add_impact(&self, plan: &mut OperationPlan, cx: &ImpactContext<'_>) {
@@ -49,7 +98,12 @@ impl FileAccess {
         } else {
             self.in_pods(inventory)
         };
-        for (key, is_destroyed) in reached {
+        let mut unknowns = BTreeSet::new();
+        for (key, effect) in reached.0 {
+            let is_destroyed = effect != Effect::CanWrite;
+            if let Effect::MayDestroy { unknown } = effect {
+                unknowns.insert(unknown);
+            }
             match inventory.claims.get(&key) {
                 Some(pvc) if temporary_use(pvc).is_some() => {}
                 Some(pvc) if is_destroyed => {
@@ -64,6 +118,9 @@ impl FileAccess {
                     plan.add_impact(ImpactLevel::Unknown, text);
                 }
             }
+        }
+        for unknown in unknowns {
+            plan.add_impact(ImpactLevel::Unknown, unknown);
         }
     }
 
@@ -87,7 +144,7 @@ impl FileAccess {
             };
             is_picked && (namespace.is_empty() || pod.meta.namespace() == namespace)
         });
-        let mut reached = Reached::new();
+        let mut reached = Reached::default();
         for pod in pods {
             self.add_mounts(
                 &mut reached,
@@ -104,7 +161,7 @@ impl FileAccess {
             _ => None,
         };
         if let Some(template) = template
-            && reached.is_empty()
+            && reached.0.is_empty()
         {
             self.add_mounts(&mut reached, namespace, template, &Labels::default());
         }
@@ -132,17 +189,39 @@ impl FileAccess {
             .filter(|container| !is_known || is_named(container))
         {
             let writable = volumes_at(container, Path::new("/"));
-            let paths = self.destroyed.iter();
-            let destroyed: Vec<&Text> =
-                paths.flat_map(|path| volumes_at(container, path)).collect();
-            for volume in pod
+            let pvcs: Vec<(&Text, Key)> = pod
                 .volumes
                 .iter()
                 .filter(|volume| writable.contains(&&volume.name))
-            {
-                if let VolumeSource::Claim { name, .. } = &volume.source {
-                    *reached.entry(Key::new(namespace, name)).or_default() |=
-                        destroyed.contains(&&volume.name);
+                .filter_map(|volume| {
+                    let VolumeSource::Claim { name, .. } = &volume.source else {
+                        return None;
+                    };
+                    Some((&volume.name, Key::new(namespace, name)))
+                })
+                .collect();
+            self.add_effects(reached, container, &pvcs);
+        }
+    }
+
+    /// `pvcs` are those that the container mounts writable, each after the name of its volume.
+    fn add_effects(&self, reached: &mut Reached, container: &Container, pvcs: &[(&Text, Key)]) {
+        for (_, pvc) in pvcs {
+            reached.add(pvc.clone(), Effect::CanWrite);
+        }
+        for destroyed in &self.destroyed {
+            let volumes = volumes_at(container, destroyed.path());
+            let mut is_in_pvc = false;
+            for (_, pvc) in pvcs.iter().filter(|(volume, _)| volumes.contains(volume)) {
+                reached.add(pvc.clone(), destroyed.effect());
+                is_in_pvc = true;
+            }
+            if !is_in_pvc && let Some(link) = possible_link(container, destroyed) {
+                let effect = Effect::MayDestroy {
+                    unknown: format!("whether {link} is a link into a volume"),
+                };
+                for (_, pvc) in pvcs {
+                    reached.add(pvc.clone(), effect.clone());
                 }
             }
         }
@@ -168,63 +247,4 @@ fn within_reach(cx: &ImpactContext<'_>, pvc: &Claim) -> ImpactLine {
             &format!("it can write to these PVCs, which have {state}"),
             key,
         )
-}
-
-/// Whether one of two paths may be inside the other.
-fn overlaps(pattern: &[&str], path: &[&str]) -> bool {
-    pattern
-        .iter()
-        .zip(path)
-        .all(|(pattern, name)| glob_matches(pattern, name))
-}
-
-/// Returns the writable volumes that have a path, or are mounted below it.
-fn volumes_at<'a>(container: &'a Container, path: &Path) -> Vec<&'a Text> {
-    let path = Path::new(container.working_dir.as_str()).join(path);
-    // only the image knows its working directory, so it may be any
-    let mut path = if path.is_absolute() {
-        segments(&path)
-    } else {
-        Vec::new()
-    };
-    // an ephemeral container sees the files of its target there
-    if let ["proc", _, "root", ..] = path[..] {
-        path.drain(..3);
-    }
-    let mounts = container
-        .mounts
-        .iter()
-        .map(|mount| (&mount.volume, &mount.path, mount.read_only));
-    let devices = container
-        .devices
-        .iter()
-        .map(|(volume, at)| (volume, at, false));
-    let all: Vec<_> = mounts
-        .chain(devices)
-        .map(|(volume, at, is_read_only)| (volume, segments(Path::new(at.as_str())), is_read_only))
-        .collect();
-    // a mount hides what an outer one has at its place
-    let innermost = all
-        .iter()
-        .filter(|(_, at, _)| path.starts_with(at))
-        .map(|(_, at, _)| at.len())
-        .max();
-    all.iter()
-        .filter(|(_, at, is_read_only)| {
-            !is_read_only && Some(at.len()) >= innermost && overlaps(&path, at)
-        })
-        .map(|(volume, ..)| *volume)
-        .collect()
-}
-
-fn segments(path: &Path) -> Vec<&str> {
-    let mut segments = Vec::new();
-    for component in path.components() {
-        match component {
-            Component::Normal(name) => segments.extend(name.to_str()),
-            Component::ParentDir => drop(segments.pop()),
-            Component::RootDir | Component::CurDir | Component::Prefix(_) => {}
-        }
-    }
-    segments
 }

@@ -2,7 +2,10 @@
 
 use std::path::Path;
 
-use super::{FileAccess, Reached, overlaps, segments};
+use super::{
+    Destroyed, Effect, FileAccess, Reached,
+    paths::{is_below, overlaps, segments},
+};
 use crate::{
     domain::{Backend, Key, Kind, Volume, VolumeSource},
     insight::volumes::operators::may_be_on,
@@ -15,6 +18,8 @@ use crate::{
 
 /// Where the kubelet mounts the volumes of its pods.
 const KUBELET: &str = "/var/lib/kubelet";
+/// On CoreOS, `/mnt` is a link to `/var/mnt`, and so on.
+const LINKS_INTO_VAR: [&str; 4] = ["home", "mnt", "opt", "srv"];
 /// Directories of a node in which no driver stores volumes.
 const SYSTEM_DIRECTORIES: [&str; 9] = [
     "/boot",
@@ -35,18 +40,17 @@ impl FileAccess {
             self.of_unread(plan, "PVs were not read");
         }
         let node = self.object.key.name.as_str();
-        let paths: Vec<Vec<&str>> = self.destroyed.iter().map(|path| on_host(path)).collect();
-        let mut reached = Reached::new();
+        let mut reached = Reached::default();
         for pv in inventory
             .volumes
             .iter()
             .filter(|pv| is_local(inventory, pv, node))
         {
             let Some((pvc, _)) = &pv.claim else { continue };
-            let is_destroyed = paths.iter().any(|path| may_hold(path, pv));
+            let effect = self.worst_effect(|path| may_hold(path, pv));
             if pv.phase == "Bound" {
-                *reached.entry(pvc.clone()).or_default() |= is_destroyed;
-            } else if is_destroyed {
+                reached.add(pvc.clone(), effect);
+            } else if effect != Effect::CanWrite {
                 let reason = format!(
                     "PV {} on that node has the data of the deleted PVC {pvc}",
                     pv.meta.name()
@@ -55,20 +59,28 @@ impl FileAccess {
             }
         }
         let kubelet = segments(Path::new(KUBELET));
-        if paths
-            .iter()
-            .any(|path| path.len() >= kubelet.len() && overlaps(path, &kubelet))
-        {
+        let effect =
+            self.worst_effect(|path| path.len() >= kubelet.len() && overlaps(path, &kubelet));
+        if effect != Effect::CanWrite {
             let pods = inventory.pods.iter();
             for pod in pods.filter(|pod| node == EVERY_NAME || pod.node.as_deref() == Some(node)) {
                 for volume in pod.spec.volumes.iter() {
                     if let VolumeSource::Claim { name, .. } = &volume.source {
-                        reached.insert(Key::new(pod.meta.namespace(), name), true);
+                        reached.add(Key::new(pod.meta.namespace(), name), effect.clone());
                     }
                 }
             }
         }
         reached
+    }
+
+    fn worst_effect(&self, has_data: impl Fn(&[&str]) -> bool) -> Effect {
+        self.destroyed
+            .iter()
+            .filter(|destroyed| has_data(&on_host(destroyed.path())))
+            .map(Destroyed::effect)
+            .max()
+            .unwrap_or_default()
     }
 }
 
@@ -84,23 +96,30 @@ fn is_local(inventory: &Inventory, pv: &Volume, node: &str) -> bool {
 
 /// The segments of a path on a node, whose root a debugging pod has at `/host`.
 fn on_host(path: &Path) -> Vec<&str> {
-    if path.is_absolute() {
-        segments(path.strip_prefix("/host").unwrap_or(path))
-    } else {
-        Vec::new()
+    if path.is_relative() {
+        return Vec::new();
     }
+    let mut path = segments(path.strip_prefix("/host").unwrap_or(path));
+    if path
+        .first()
+        .is_some_and(|first| LINKS_INTO_VAR.contains(first))
+    {
+        path.insert(0, "var");
+    }
+    path
 }
 
 /// Whether a path on a node may have data of a local PV. A CSI driver does not say where that is.
 fn may_hold(path: &[&str], pv: &Volume) -> bool {
-    let is_below = |directory: &&str| path.starts_with(&segments(Path::new(directory)));
+    if is_below(path, "/dev") {
+        return true;
+    }
     match &pv.backend {
-        _ if is_below(&"/dev") => true,
         Backend::Local(own) | Backend::HostPath(own) => {
-            overlaps(path, &segments(Path::new(own.as_str())))
+            overlaps(path, &on_host(Path::new(own.as_str())))
         }
-        Backend::Csi { .. } | Backend::Nfs(..) | Backend::Other => {
-            !SYSTEM_DIRECTORIES.iter().any(is_below)
-        }
+        Backend::Csi { .. } | Backend::Nfs(..) | Backend::Other => !SYSTEM_DIRECTORIES
+            .iter()
+            .any(|directory| is_below(path, directory)),
     }
 }
