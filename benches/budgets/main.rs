@@ -24,6 +24,8 @@ mod real;
 mod relay;
 mod results;
 mod silence;
+#[path = "../../tests/slow/support/watch.rs"]
+mod watch;
 
 use results::ResultTable;
 

@@ -6,11 +6,11 @@ use redbutton::{
     domain::{Freshness, Kind},
     inventory::{Inventory, SourceId, SourceState},
     lab::{Options, start},
-    sources::kube::{KubeSettings, follow},
+    sources::kube::KubeSettings,
 };
 use tokio::{runtime::Runtime, sync::mpsc, time::timeout};
 
-use crate::results::ResultTable;
+use crate::{results::ResultTable, watch::watch_cluster};
 
 const OUTAGE_SECONDS: u32 = 3;
 const TIMEOUT: Duration = Duration::from_secs(120);
@@ -29,7 +29,7 @@ async fn each_outage(table: &mut ResultTable) {
         ..KubeSettings::default()
     };
     let (tx, mut rx) = mpsc::channel(1000);
-    let _source = follow(settings, tx).unwrap();
+    let _source = watch_cluster(settings, tx);
     let mut inventory = Inventory::new();
     let mut until = async |condition: fn(&Inventory) -> bool| {
         let wait = async {

@@ -17,7 +17,6 @@ mod subject;
 mod unattended;
 mod volume_operation;
 
-pub use crate::compat::cli::*;
 pub use crate::runtime::{
     context::{Ctx, Globals},
     exit::Exit,
@@ -275,7 +274,7 @@ async fn run_command(mut cli: Cli, view: Option<&NamedView>) -> Result<Exit, Exi
     }
     // only commands with a context connect to a server or write to the journal
     let ctx = || {
-        let ctx = Ctx::load_with(&cli.globals, cli.request_timeout);
+        let ctx = Ctx::load(&cli.globals, cli.request_timeout);
         ctx.inspect(|ctx| log::start(ctx.paths.log_file()))
     };
     let secrets = SecretAccess::new(cli.read_secrets);

@@ -4,12 +4,6 @@
 //! Each module here is named after the layer that re-exports its items under their released paths.
 //! No other code may use them, which `tests/architecture.rs` checks.
 
-pub(crate) mod cli;
-pub(crate) mod config;
-pub(crate) mod domain;
-pub(crate) mod insight;
-pub(crate) mod inventory;
-pub(crate) mod journal;
 pub(crate) mod redbutton;
 pub(crate) mod sources;
 pub(crate) mod tui;

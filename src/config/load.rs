@@ -111,7 +111,10 @@ fn deserialize<T: DeserializeOwned>(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::config::parse;
+
+    fn parse(path: &Path, text: &str) -> Result<Config, ConfigError> {
+        parse_all(path, text).map(|(config, _)| config)
+    }
 
     fn parse_error(text: &str) -> String {
         parse(Path::new("config.toml"), text)

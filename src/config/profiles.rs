@@ -13,7 +13,7 @@ use crate::{
 
 const NEUTRAL: &str = include_str!("../../assets/profiles/neutral.toml");
 
-pub(crate) const BUNDLED_PROFILES: [(&str, &str); 2] = [
+const BUNDLED_PROFILES: [(&str, &str); 2] = [
     ("neutral", NEUTRAL),
     (
         "seed-lab",
@@ -132,7 +132,6 @@ fn located(error: ConfigError) -> ProfileError {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::config::bundled_profiles;
 
     fn own(text: &str) -> Result<Profile, ProfileError> {
         parse(
@@ -145,7 +144,7 @@ mod tests {
 
     #[test]
     fn bundled_profiles_are_valid_and_correctly_named() {
-        for name in bundled_profiles() {
+        for (name, _) in BUNDLED_PROFILES {
             assert_eq!(profile(name).unwrap().name, name);
         }
     }

@@ -8,12 +8,12 @@ const EXPECTED: &str = "seconds or a duration such as 90s, 2m or 1m30s, or 0 for
 
 /// A time limit as kubectl takes it: whole seconds, or a duration in Go's syntax. Zero means none.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct TimeLimit(pub Duration);
+pub struct TimeLimit(pub Duration);
 
 /// A text that is no [`TimeLimit`].
 #[derive(Debug, thiserror::Error)]
 #[error("expected {EXPECTED}")]
-pub(crate) struct InvalidTimeLimit;
+pub struct InvalidTimeLimit;
 
 impl FromStr for TimeLimit {
     type Err = InvalidTimeLimit;

@@ -248,7 +248,7 @@ password = { env = 'PATH' }
     #[tokio::test]
     async fn switching_context_stops_its_watches_and_reads() {
         let (_folder, globals) = two_contexts(PROXMOX);
-        let ctx = Ctx::load(&globals).unwrap();
+        let ctx = Ctx::load(&globals, None).unwrap();
         let (mut link, mut ui, _jobs) = queues();
         let (mut session, updates) = Session::open(&ctx).unwrap();
         session.forward_updates(updates, ui.clone());
@@ -275,7 +275,7 @@ password = { env = 'PATH' }
             dump: Some("dump".into()),
             ..globals
         };
-        let of_dump = Ctx::load(&globals).unwrap();
+        let of_dump = Ctx::load(&globals, None).unwrap();
         assert!(
             session
                 .switch_context(&of_dump, "home", &mut ui)
@@ -288,7 +288,7 @@ password = { env = 'PATH' }
     #[tokio::test]
     async fn jobs_from_the_previous_context_are_not_run() {
         let (_folder, globals) = two_contexts("");
-        let ctx = Ctx::load(&globals).unwrap();
+        let ctx = Ctx::load(&globals, None).unwrap();
         let (mut link, ui, jobs) = queues();
         let (session, _updates) = Session::open(&ctx).unwrap();
         let runbooks = async { Arc::default() }.boxed().shared();

@@ -34,7 +34,6 @@ mod text;
 mod timestamp;
 pub(crate) mod user_command;
 
-pub use crate::compat::domain::*;
 pub use argocd::app::*;
 pub use argocd::detail::*;
 pub use argocd::operation::*;

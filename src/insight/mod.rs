@@ -59,7 +59,7 @@ pub(crate) mod upgrades;
 pub(crate) mod vm_fate;
 pub(crate) mod volumes;
 
-pub use crate::compat::insight::root::*;
+pub use graph::secrets::is_sealing_controller;
 pub use health::level::Level;
 pub use volumes::backup;
 pub use volumes::storage_path::{Stage, StageStatus, storage_path};

@@ -3,7 +3,6 @@
 use std::{
     collections::BTreeMap,
     hash::{DefaultHasher, Hash, Hasher},
-    panic::UnwindSafe,
     sync::{Arc, LazyLock},
 };
 
@@ -13,7 +12,7 @@ use crate::domain::{
 };
 
 /// Masking is slow, and a dump has many large ConfigMaps that no diagnosis opens.
-type LazyConfigData = LazyLock<ConfigData, Box<dyn FnOnce() -> ConfigData + Send + UnwindSafe>>;
+type LazyConfigData = LazyLock<ConfigData, Box<dyn FnOnce() -> ConfigData + Send>>;
 
 /// Names something that is read on demand.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -47,7 +46,7 @@ pub(crate) enum Detail {
 
 impl Detail {
     /// Returns the contents of a ConfigMap, which `read` makes from `source` when they are first used.
-    pub(crate) fn config_map<S: Hash + Send + UnwindSafe + 'static>(
+    pub(crate) fn config_map<S: Hash + Send + 'static>(
         source: S,
         read: fn(S) -> ConfigData,
     ) -> Self {

@@ -32,7 +32,6 @@ mod update;
 mod usage;
 mod vm_size;
 
-pub use crate::compat::inventory::*;
 pub(crate) use details::{Detail, DetailKey, Details};
 pub(crate) use dump_summary::{DumpSummary, SkippedFile};
 pub use index::{Index, Indexes, RequestTotals};

@@ -11,7 +11,6 @@ mod masked_record;
 mod progress_log;
 mod registry;
 
-pub use crate::compat::journal::*;
 pub(crate) use append::append_lines;
 pub use audit::{EntryKind, Journal, Record, Verified};
 pub(crate) use audit::{GLASS_CLOSED, GLASS_KEPT_OPEN};

@@ -42,10 +42,6 @@ pub struct Running {
     pub(super) remote: Option<Result<Remote, RepositoryError>>,
 }
 
-// Release 5129dda had these traits. The lab's state is behind locks.
-impl std::panic::UnwindSafe for Running {}
-impl std::panic::RefUnwindSafe for Running {}
-
 impl Drop for Running {
     fn drop(&mut self) {
         self.lab.stop.send_replace(true);

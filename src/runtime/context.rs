@@ -1,7 +1,6 @@
 //! The context of every subcommand: global options, configuration, profile and directories.
 
 use std::{
-    panic::{RefUnwindSafe, UnwindSafe},
     path::{Path, PathBuf},
     sync::Arc,
     time::Duration,
@@ -107,10 +106,6 @@ pub struct Ctx {
     pub proxmox: OnceMap<ProxmoxSettings>,
 }
 
-// The releases had these traits. What clones share is a signal and caches of whole values.
-impl UnwindSafe for Ctx {}
-impl RefUnwindSafe for Ctx {}
-
 /// The type of [`Ctx::argocd`]. [`Ctx`] is released and cannot gain a field, so this also holds the
 /// Kubernetes logins, with them the request time-out, and the settings that have no other place.
 #[derive(Clone, Debug, Default)]
@@ -125,11 +120,14 @@ pub struct Connections {
 
 impl Ctx {
     /// Reads the configuration and the profile. `timeout` is the value of `--request-timeout`.
-    pub(crate) fn load_with(globals: &Globals, timeout: Option<TimeLimit>) -> Result<Self, Exit> {
+    ///
+    /// # Errors
+    /// [`Exit::Config`] after the reason was printed.
+    pub fn load(globals: &Globals, timeout: Option<TimeLimit>) -> Result<Self, Exit> {
         Self::read(globals, timeout, globals.config.is_some())
     }
 
-    /// Like [`Self::load_with`], for a command that creates the file if it is missing.
+    /// Like [`Self::load`], for a command that creates the file if it is missing.
     pub(crate) fn load_to_edit(
         globals: &Globals,
         timeout: Option<TimeLimit>,
@@ -190,7 +188,10 @@ impl Ctx {
     }
 
     /// Returns the defaults, without reading the user's files. Credential plugins get no terminal.
-    pub(crate) fn unconfigured(globals: Globals) -> Result<Self, ProfileError> {
+    ///
+    /// # Errors
+    /// If the profile that `globals` names cannot be read.
+    pub fn unconfigured(globals: Globals) -> Result<Self, ProfileError> {
         let (config, paths) = (Config::default(), Paths::of_user());
         Ok(Self {
             profile: profile(&globals, &config)?.0,
@@ -408,15 +409,15 @@ contexts:
     fn a_context_uses_its_configured_profile() {
         let (_folder, mut globals) =
             two_contexts("[[context]]\nname = 'home'\nprofile = 'seed-lab'\n");
-        let ctx = Ctx::load(&globals).unwrap();
+        let ctx = Ctx::load(&globals, None).unwrap();
         assert_eq!(ctx.profile.name, "seed-lab", "the current context");
         let ctx = ctx.on("work").unwrap();
         assert_eq!(ctx.profile.name, "neutral");
         assert_eq!(ctx.on("home").unwrap().profile.name, "seed-lab");
         globals.context = Some("work".into());
-        assert_eq!(Ctx::load(&globals).unwrap().profile.name, "neutral");
+        assert_eq!(Ctx::load(&globals, None).unwrap().profile.name, "neutral");
         globals.context = Some("home".into());
         globals.profile = Some("neutral".into());
-        assert_eq!(Ctx::load(&globals).unwrap().profile.name, "neutral");
+        assert_eq!(Ctx::load(&globals, None).unwrap().profile.name, "neutral");
     }
 }

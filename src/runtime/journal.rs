@@ -184,7 +184,7 @@ mod tests {
     #[test]
     fn actions_are_listed_only_for_their_context() {
         let (folder, globals) = two_contexts("");
-        let mut ctx = Ctx::load(&globals).unwrap();
+        let mut ctx = Ctx::load(&globals, None).unwrap();
         ctx.config.journal.dir = Some(folder.path().into());
         let intent = Record {
             context: "home".into(),
@@ -211,7 +211,7 @@ mod tests {
     #[test]
     fn a_running_change_is_shown_as_in_progress() {
         let (folder, globals) = two_contexts("");
-        let mut ctx = Ctx::load(&globals).unwrap();
+        let mut ctx = Ctx::load(&globals, None).unwrap();
         ctx.config.journal.dir = Some(folder.path().into());
         let intent = Record::new(EntryKind::Intent, "1-2", "2026-11-20T12:00:00Z");
         let guard = of(&ctx).begin(&intent).unwrap();

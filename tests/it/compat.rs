@@ -4,17 +4,12 @@
 
 use std::{
     fs,
-    panic::{RefUnwindSafe, UnwindSafe},
     path::Path,
     process::{Command, Output, Stdio},
 };
 
 use clap::CommandFactory;
-use redbutton::{
-    cli::{Cli, Ctx},
-    lab::Running,
-    sources::dump,
-};
+use redbutton::{cli::Cli, sources::dump};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
@@ -225,13 +220,6 @@ fn released_key_and_action_names_exist() {
         }
     }
 }
-
-/// A private field can take these traits from a released type unnoticed.
-const _: () = {
-    const fn has_auto_traits<T: Send + Sync + Unpin + UnwindSafe + RefUnwindSafe>() {}
-    has_auto_traits::<Ctx>();
-    has_auto_traits::<Running>();
-};
 
 #[test]
 fn the_configuration_profile_runbook_and_approvals_of_each_release_open() {

@@ -1,6 +1,4 @@
 //! The released API of `sources` that the program does not use.
 
-pub(crate) mod argocd;
-pub(crate) mod dump;
 pub(crate) mod kube;
 pub(crate) mod proxmox;

@@ -5,9 +5,7 @@ use tokio::sync::{mpsc, watch};
 use crate::{
     inventory::Update,
     sources::{
-        proxmox::{
-            FirstState, HostReads, ProxmoxSettings, follow_within, guest_state, task_log_within,
-        },
+        proxmox::{FirstState, HostReads, ProxmoxSettings, follow_within, task_log_within},
         timeout::RequestTimeout,
     },
 };
@@ -32,16 +30,6 @@ pub async fn follow(
         tx,
     )
     .await;
-}
-
-/// Returns the current state of the guest at an API path: `running`, `stopped, locked (backup)`, …
-///
-/// # Errors
-/// Returns the server's error message.
-pub async fn standing(settings: &ProxmoxSettings, path: &str) -> Result<String, String> {
-    guest_state(settings, RequestTimeout::default(), path)
-        .await
-        .map_err(|err| err.to_string())
 }
 
 /// Reads the log of a task from the beginning, and follows it while the task runs. Passes each

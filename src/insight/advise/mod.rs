@@ -7,7 +7,6 @@ mod placeholders;
 mod tree;
 mod workload;
 
-pub use crate::compat::insight::advise::*;
 pub use facts::{Known, Verdict, judged, known, verdict};
 pub(crate) use facts::{class_trait, image_matches};
 pub(crate) use manifest::scalar;

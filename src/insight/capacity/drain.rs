@@ -25,9 +25,15 @@ pub fn is_small(inventory: &Inventory) -> bool {
 /// Simulates the loss of each node in turn, in all scheduling orders. Empty unless [`is_small`] holds
 /// and all pods have been loaded.
 pub(crate) fn loss_forecasts(inventory: &Inventory) -> Vec<Forecast> {
-    for_each_node(inventory, |start, node| {
-        Scenario::loss(start, node).forecast()
-    })
+    let pods = inventory.freshness(Kind::Pod);
+    if !is_small(inventory) || !matches!(pods, Freshness::Live(_) | Freshness::Stale { .. }) {
+        return Vec::new();
+    }
+    let snapshot = Snapshot::new(inventory);
+    let nodes = inventory.nodes.iter();
+    nodes
+        .map(|node| Scenario::loss(Simulation::new(&snapshot), node.meta.name()).forecast())
+        .collect()
 }
 
 impl Forecast {
@@ -87,21 +93,6 @@ pub(crate) fn scan_losses(inventory: &Inventory) -> Vec<Loss> {
         },
     );
     losses.collect()
-}
-
-pub(crate) fn for_each_node<T>(
-    inventory: &Inventory,
-    lose: impl Fn(Simulation<'_, '_>, &str) -> T,
-) -> Vec<T> {
-    let pods = inventory.freshness(Kind::Pod);
-    if !is_small(inventory) || !matches!(pods, Freshness::Live(_) | Freshness::Stale { .. }) {
-        return Vec::new();
-    }
-    let snapshot = Snapshot::new(inventory);
-    let nodes = inventory.nodes.iter();
-    nodes
-        .map(|node| lose(Simulation::new(&snapshot), node.meta.name()))
-        .collect()
 }
 
 #[cfg(test)]

@@ -49,16 +49,16 @@ pub(crate) struct Preemption {
 
 /// The predicted result of scheduling some new pods.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub(crate) struct Forecast {
+pub struct Forecast {
     /// The result of one order. It includes the victims of preemption.
     pub loss: Loss,
     /// Pods whose placement depends on the order, each with the reason.
     pub tight: Vec<(Key, String)>,
-    pub preemptions: Vec<Preemption>,
+    pub(crate) preemptions: Vec<Preemption>,
     /// Constraints that apply to these pods and could not be checked.
     pub unchecked: Vec<String>,
     /// The VMs in evicted pods.
-    pub vms: Vec<EvictedVm>,
+    pub(crate) vms: Vec<EvictedVm>,
 }
 
 /// A VM whose pod is evicted.
@@ -446,7 +446,8 @@ impl Forecast {
     pub(crate) const MAX_REPLICAS: usize = 1000;
 
     /// Forecasts the loss of a node, whose pods all need another one.
-    pub(crate) fn of_loss(inventory: &Inventory, node: &str) -> Self {
+    #[must_use]
+    pub fn of_loss(inventory: &Inventory, node: &str) -> Self {
         Scenario::loss(Simulation::new(&Snapshot::new(inventory)), node).forecast()
     }
 

@@ -19,12 +19,12 @@ mod utilization;
 mod what_if;
 
 pub use super::Level;
-pub use crate::compat::insight::capacity::*;
 pub use answer::{Answer, Placement, Reason};
 pub(crate) use boot::boot_refusal;
 pub use drain::is_small;
-pub(crate) use drain::{for_each_node, loss_forecasts, scan_losses};
-pub(crate) use forecast::{Forecast, PodPlacement, Verdict};
+pub(crate) use drain::{loss_forecasts, scan_losses};
+pub use forecast::Forecast;
+pub(crate) use forecast::{PodPlacement, Verdict};
 pub use loss::{Loss, Stranded};
 pub use namespaces::{NamespaceUse, namespaces};
 pub use node::{Cluster, NodeCapacity, Share, blade, cluster, nodes};

@@ -43,7 +43,6 @@ use rules::{
     follow, lost_data, messages, openshift::cluster_version, pod, proxmox::guest, workload,
 };
 
-pub use crate::compat::insight::diagnosis::*;
 pub(crate) use conclude::ASK;
 pub(crate) use conclusion::Conclusion;
 pub(crate) use engine::{

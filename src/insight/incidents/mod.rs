@@ -15,13 +15,11 @@ mod shared_scan;
 mod tests;
 mod types;
 
-pub use crate::compat::insight::incidents::*;
 pub(crate) use cache::Cache;
 pub(crate) use coverage::coverage;
 pub(crate) use pacing::{CpuShare, Slice};
-pub(crate) use scan::wanted_logs;
 pub use scan::{Scan, incident_of, survey, survey_with};
-pub(crate) use shared_scan::SharedScan;
+pub use shared_scan::SharedScan;
 #[cfg(test)]
 pub(crate) use tests::reconcile;
 pub use types::{Consequence, Incident, Severity};

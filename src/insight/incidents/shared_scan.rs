@@ -15,11 +15,14 @@ use crate::{
 /// A [`Scan`] that shares its diagnoses with the cache. Copying them takes megabytes on a large
 /// cluster, in every scan.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct SharedScan {
+pub struct SharedScan {
+    /// Incidents, worst first.
     pub incidents: Vec<Incident>,
     /// A pod may have the diagnosis of a replica that fails in the same way.
-    pub diagnoses: BTreeMap<ObjectRef, Arc<Conclusion>>,
+    pub(crate) diagnoses: BTreeMap<ObjectRef, Arc<Conclusion>>,
+    /// The simulated effect of losing each node, if the simulation was run.
     pub losses: Vec<Loss>,
+    /// Explicitly requested objects that are not in the inventory.
     pub unknown: Vec<ObjectRef>,
     /// Whether some changes were left for a later scan.
     pub is_behind: bool,
@@ -34,7 +37,8 @@ pub(crate) struct SharedScan {
 impl SharedScan {
     /// Returns the logs worth fetching: one for each container of a failing workload, worst
     /// incident first.
-    pub(crate) fn wanted(&self) -> Vec<LogKey> {
+    #[must_use]
+    pub fn wanted(&self) -> Vec<LogKey> {
         wanted_logs(&self.incidents, &self.diagnoses, |found| found)
     }
 
@@ -108,8 +112,9 @@ impl SharedScan {
         }
     }
 
-    /// See [`Scan::incident_of`].
-    pub(crate) fn incident_of(&self, object: &ObjectRef) -> Option<&Incident> {
+    /// Returns the incident whose root is `object`, or else one that affects it.
+    #[must_use]
+    pub fn incident_of(&self, object: &ObjectRef) -> Option<&Incident> {
         incident_of(&self.incidents, object)
     }
 }

@@ -35,7 +35,6 @@ use crate::{
     inventory::Inventory,
 };
 
-pub use crate::compat::insight::policy::*;
 pub use catalogue::{Catalogue, Rule};
 pub use extras::Extras;
 pub use finding::{Finding, Fix, Owner, Place, PolicyEvidence, Severity, Suppressed, Unjudged};

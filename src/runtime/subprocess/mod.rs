@@ -250,7 +250,7 @@ contexts:
 
     #[test]
     fn the_logged_name_has_no_argument_and_no_variable_value() {
-        let ctx = Ctx::load(&Globals::default()).unwrap();
+        let ctx = Ctx::load(&Globals::default(), None).unwrap();
         let name = |line, shell| program_name(&command(line, shell, &ctx, None).unwrap());
         assert_eq!(name("oc login --token=secret", false), "oc");
         assert_eq!(name("TOKEN=secret oc whoami", false), "TOKEN");
@@ -311,11 +311,14 @@ contexts:
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("kubeconfig");
         std::fs::write(&file, KUBECONFIG).unwrap();
-        let mut ctx = Ctx::load(&Globals {
-            kubeconfig: Some(file.clone()),
-            namespace: Some("media".into()),
-            ..Globals::default()
-        })
+        let mut ctx = Ctx::load(
+            &Globals {
+                kubeconfig: Some(file.clone()),
+                namespace: Some("media".into()),
+                ..Globals::default()
+            },
+            None,
+        )
         .unwrap();
         ctx.paths.state = folder.path().join("state");
         let context = resolve_context(&ctx, None).unwrap().unwrap();
@@ -343,7 +346,7 @@ contexts:
             kubeconfig: Some(file.clone()),
             ..Globals::default()
         };
-        let ctx = Ctx::load(&globals).unwrap();
+        let ctx = Ctx::load(&globals, None).unwrap();
         assert!(resolve_context(&ctx, Some("prod")).is_err());
         std::fs::write(&file, "{}").unwrap();
         assert!(resolve_context(&ctx, None).unwrap().is_none());

@@ -30,7 +30,8 @@ const MIN_SESSION_AGE: Duration = Duration::from_secs(60);
 
 /// An error from the Argo CD client.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum ArgoError {
+#[expect(private_interfaces, reason = "tests only print it")]
+pub enum ArgoError {
     /// TLS cannot be set up.
     #[error("{0}")]
     Tls(#[from] TlsError),

@@ -28,7 +28,6 @@ use crate::{
 use client::Client;
 use feed::read;
 
-pub use crate::compat::sources::argocd::token;
 pub(crate) use captured::manifest;
 pub use captured::{Captured, capture};
 pub(crate) use cli_config::cli_token;
@@ -65,7 +64,10 @@ pub fn application(object: &Value, via: AppVia) -> App {
 }
 
 /// Returns the token of the current session, logging in first if there is none.
-pub(crate) async fn session_token(settings: &ArgoSettings) -> Result<SecretString, ArgoError> {
+///
+/// # Errors
+/// If no token can be obtained.
+pub async fn session_token(settings: &ArgoSettings) -> Result<SecretString, ArgoError> {
     let client = Client::new(settings)?;
     client.log_in().await?;
     client.token().ok_or(ArgoError::NoToken)

@@ -39,7 +39,6 @@ use crate::{
     sources::config_data::{RawData, SecretAccess},
 };
 
-pub use crate::compat::sources::dump::*;
 pub(crate) use capture_details::CaptureDetails;
 pub use capture_extras::CaptureExtras;
 use files::FileSink;
@@ -386,7 +385,8 @@ mod tests {
         let dump = read(root.path()).unwrap();
         assert!(dump.inventory.pods.find("app", "a-0").is_some());
         assert!(dump.inventory.nodes.find("", "w1").is_some());
-        assert_eq!(dump.logs.get("app", "a-0", "a", false), Some(Ok("up\n")));
+        let key = LogKey::of(&crate::domain::Key::new("app", "a-0"), &"a".into(), false);
+        assert_eq!(dump.logs.at(&key), Some(Ok("up\n")));
         let skipped: Vec<&str> = dump.skipped.iter().map(|skipped| &*skipped.file).collect();
         assert_eq!(skipped, ["release/cut.json"]);
     }

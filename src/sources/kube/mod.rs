@@ -22,27 +22,27 @@ pub(crate) use client::kubeconfig::server_of;
 pub use client::kubeconfig::{
     ConnectError, KubeSettings, KubeconfigRef, context_name, contexts, pointer,
 };
+pub use client::logins::Logins;
 pub(crate) use client::{
     exec_plugin::TerminalRequest,
     http::{LOG_IN_AGAIN, is_anonymous},
     kubeconfig::context,
     likeness::{KnownContexts, Likeness},
-    logins::Logins,
     refresh::connect,
 };
 pub(in crate::sources) use decode::crd::Json;
 pub(crate) use decode::manifest::{Manifest, ManifestReader, SplitList, each_manifest};
 pub use decode::read_list;
 pub(crate) use decode::single::{decode_migration, decode_pv, decode_pvc, decode_vm, decode_vmi};
-pub(crate) use driver::{ListSource, ReadMode};
+pub(crate) use driver::ListSource;
+pub use driver::ReadMode;
 pub(crate) use fresh::FreshReadError;
 pub(crate) use metrics::kubelet_summary::summary_update;
 pub(crate) use metrics::{MetricsListError, usage_updates};
 pub(crate) use other_kinds::FetchError;
 pub(crate) use reader::ReaderError;
 pub use reader::{KubeReader, LogQuery};
-pub use source::KubeSource;
-pub(crate) use source::{Preview, follow_with};
+pub use source::{KubeSource, Preview, follow_with};
 pub(crate) use translate::Translator;
 
 pub(crate) use client::http::url_encode;

@@ -62,8 +62,10 @@ impl KubeSource {
 
 /// What is read before the objects, to have something to show while they load.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Preview {
+pub enum Preview {
+    /// The server's table of pods.
     PodTable,
+    /// Nothing is read first.
     Nothing,
 }
 
@@ -72,7 +74,7 @@ pub(crate) enum Preview {
 /// # Errors
 /// Fails if no client can be built. An unresponsive server is not an error: it is retried
 /// indefinitely.
-pub(crate) fn follow_with(
+pub fn follow_with(
     settings: KubeSettings,
     logins: &Logins,
     tx: mpsc::Sender<Update>,

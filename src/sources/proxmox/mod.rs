@@ -23,7 +23,7 @@ mod translate;
 
 use std::time::Duration;
 
-pub use crate::compat::sources::proxmox::{follow, standing, task_log};
+pub use crate::compat::sources::proxmox::{follow, task_log};
 use crate::sources::timeout::{self, RequestTimeout};
 use client::Client;
 pub(crate) use client::PveError;

@@ -37,7 +37,7 @@ fn covered_by(entry: &str) -> [String; 2] {
         kubeconfig: file("kubeconfig", KUBECONFIG),
         ..Globals::default()
     };
-    let ctx = Ctx::load(&globals).unwrap();
+    let ctx = Ctx::load(&globals, None).unwrap();
     let (mut read_only, mut with_profile) = (Vec::new(), Vec::new());
     for name in ["admin", "robot", "test", "copied", "ann", "ann-shop", "bob"] {
         if ctx.read_only(name).is_some() {

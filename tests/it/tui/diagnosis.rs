@@ -11,7 +11,7 @@ use redbutton::{
     domain::{Denial, Freshness, Kind, Node, Object, ObjectRef, Pod},
     insight::{
         diagnosis::{DiagnosisInput, diagnose},
-        incidents::Scan,
+        incidents::{Scan, incident_of},
         timeline::{ChangeKind, TimedChange},
     },
     inventory::{ObjectChange, Update},
@@ -259,11 +259,11 @@ fn starting_pod_is_not_an_incident_until_it_takes_too_long() {
     let (cluster, workload) = with_new_pod(5);
     let found = screen::scan_of(&cluster);
     assert!(found.diagnoses[&workload].on_its_way);
-    assert_eq!(found.incident_of(&workload), None);
+    assert_eq!(incident_of(&found.incidents, &workload), None);
     let (cluster, workload) = with_new_pod(600);
     let found = screen::scan_of(&cluster);
     assert!(!found.diagnoses[&workload].on_its_way);
-    assert!(found.incident_of(&workload).is_some());
+    assert!(incident_of(&found.incidents, &workload).is_some());
 }
 
 #[test]

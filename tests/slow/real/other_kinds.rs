@@ -3,14 +3,12 @@
 
 use std::time::Duration;
 
-use redbutton::{
-    inventory::{Inventory, Update},
-    sources::kube::follow,
-};
+use redbutton::inventory::{Inventory, Update};
 use serde_json::{Value, json};
 use tokio::sync::mpsc::{Receiver, channel};
 
 use super::{Cluster, assets, container, redbutton, text};
+use crate::support::watch::watch_cluster;
 
 const CRDS: &str = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
 const MERGE: &str = "application/merge-patch+json";
@@ -50,7 +48,7 @@ async fn crds_are_watched_from_installation_to_removal() {
     };
     let cluster = Cluster::start(&assets).await;
     let (tx, mut rx) = channel(4096);
-    let _source = follow(cluster.settings("admin"), tx).unwrap();
+    let _source = watch_cluster(cluster.settings("admin"), tx);
     let mut inventory = Inventory::new();
     until(&mut rx, &mut inventory, "APIServices", |now| {
         now.custom("APIService").is_some()

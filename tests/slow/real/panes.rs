@@ -7,12 +7,11 @@ use redbutton::{
     config::profile,
     domain::{Freshness, Kind, Time},
     inventory::{Inventory, Update},
-    sources::kube::follow,
     tui::{App, Background, Keymap, StartMode, Theme, view},
 };
 use tokio::{sync::mpsc, time::timeout};
 
-use crate::{common::lines::text, real::cluster::Cluster};
+use crate::{common::lines::text, real::cluster::Cluster, support::watch::watch_cluster};
 
 const TIMEOUT: Duration = Duration::from_secs(180);
 
@@ -39,7 +38,7 @@ fn is_settled(inventory: &Inventory) -> bool {
 
 async fn load_as(cluster: &Cluster, user: &str) -> LoadedCluster {
     let (tx, mut rx) = mpsc::channel(1000);
-    let _source = follow(cluster.settings(user), tx).unwrap();
+    let _source = watch_cluster(cluster.settings(user), tx);
     let mut loaded = LoadedCluster {
         inventory: Inventory::new(),
         first_screen: Vec::new(),

@@ -6,11 +6,14 @@ use std::{path::Path, process::Output};
 use redbutton::{
     inventory::Inventory,
     lab::{Options, Running},
-    sources::kube::{KubeSettings, follow},
+    sources::kube::KubeSettings,
 };
 use serde_json::{Value, json};
 
-use crate::{common::scenario::start, support::console::TIMEOUT};
+use crate::{
+    common::scenario::start,
+    support::{console::TIMEOUT, watch::watch_cluster},
+};
 
 fn subscription(state: &str) -> Value {
     json!({
@@ -56,7 +59,7 @@ async fn discovered_kind_is_watched() {
         ..KubeSettings::default()
     };
     let (tx, mut rx) = tokio::sync::mpsc::channel(256);
-    let _source = follow(settings, tx).unwrap();
+    let _source = watch_cluster(settings, tx);
     let mut inventory = Inventory::new();
     for state in ["UpgradePending", "AtLatestKnown"] {
         running.bring_in(&[subscription(state)]);

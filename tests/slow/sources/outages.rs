@@ -5,10 +5,13 @@ use redbutton::{
     domain::{Freshness, Kind},
     inventory::{Inventory, SourceId, SourceState},
     lab::Options,
-    sources::kube::{KubeSettings, follow},
+    sources::kube::KubeSettings,
 };
 
-use crate::{common::scenario::start, support::console::Console};
+use crate::{
+    common::scenario::start,
+    support::{console::Console, watch::watch_cluster},
+};
 
 fn live(inventory: &Inventory, source: &SourceId) -> bool {
     let status = inventory.sources.get(source);
@@ -32,7 +35,7 @@ async fn each_outage_is_reported_and_followed_by_recovery() {
         ..KubeSettings::default()
     };
     let mut console = Console::spawn(SourceId::Kube, |tx| async {
-        let _source = follow(settings, tx).unwrap();
+        let _source = watch_cluster(settings, tx);
         std::future::pending::<()>().await;
     });
     console.wait_until("start", is_loaded).await;

@@ -6,13 +6,14 @@ use redbutton::{
     domain::{LogBook, Profile, Time},
     insight::{diagnosis::DiagnosisInput, incidents::survey},
     inventory::SourceId,
-    sources::kube::{KubeSettings, follow},
+    sources::kube::KubeSettings,
 };
 use serde_json::{Value, json};
 
 use crate::{
     common::{run::Run, runbooks::runbooks, world::World},
     support::console::Console,
+    support::watch::watch_cluster,
 };
 
 const CAUSE: &str = "sealing-key-gone";
@@ -82,7 +83,7 @@ async fn a_watch_sees_one_of_two_keys_go_and_come_back() {
         ..KubeSettings::default()
     };
     let mut console = Console::spawn(SourceId::Kube, |tx| async move {
-        let _source = follow(settings, tx.clone()).unwrap();
+        let _source = watch_cluster(settings, tx.clone());
         tx.closed().await;
     });
     let is_watched = |console: &Console| {

@@ -23,3 +23,4 @@ pub mod shared_lab;
 pub mod soak;
 pub mod uploads;
 pub mod wait;
+pub mod watch;

@@ -341,7 +341,7 @@ mod tests {
 
     #[test]
     fn the_command_runs_exactly_as_classified() {
-        let ctx = Ctx::load(&Globals::default()).unwrap();
+        let ctx = Ctx::load(&Globals::default(), None).unwrap();
         let run = |words: &[&str]| {
             let words: Vec<String> = words.iter().map(|word| (*word).to_owned()).collect();
             let judged = judge(&words, &Registry::default());

@@ -20,9 +20,9 @@ use crate::domain::{Custom, Key, Kind, ObjectRef, Service, Workload, distinct};
 pub(crate) use annotated::AnnotatedRequest;
 pub(crate) use flags::switch;
 pub(crate) use operator::Operator;
+pub use sealing::is_sealing_controller;
 pub(crate) use sealing::{
     DEFAULT_KEY_PREFIX, FIRST_KEY_SECONDS, SealingController, is_named_after_sealed_secrets,
-    is_sealing_controller,
 };
 pub(crate) use source::{Credential, SOURCE_KINDS, Source};
 pub(crate) use writer::{SourceRef, Writer, Writing};

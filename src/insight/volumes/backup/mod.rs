@@ -22,7 +22,6 @@ mod vm_snapshots;
 mod volume_policy;
 mod ways;
 
-pub use crate::compat::insight::backup::*;
 pub(crate) use check::Backups;
 pub(crate) use coverage::{BackupStatus, Coverage};
 pub(crate) use filters::Filters;

@@ -38,7 +38,7 @@ pub(super) enum Occasion {
 /// The logins of one program through credential plugins. Clones share them. By default, plugins
 /// never get the terminal.
 #[derive(Clone, Default)]
-pub(crate) struct Logins {
+pub struct Logins {
     /// Whether plugins may use the standard streams until a console takes over the terminal.
     is_attached: bool,
     /// The limit of the clients that use these logins, and of an OIDC provider.

@@ -27,7 +27,7 @@ use super::client::{
 pub(crate) use endpoint::ListSource;
 pub(super) use endpoint::{Endpoint, Pages};
 pub(super) use frames::{MAX_FRAME_BYTES, ObjectEvent};
-pub(crate) use mode::ReadMode;
+pub use mode::ReadMode;
 pub(super) use page::PageBody;
 pub(super) use retry::Priority;
 use retry::{Outcome, RetryPolicy};

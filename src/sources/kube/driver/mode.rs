@@ -13,12 +13,15 @@ const MAX_WAIT: Duration = Duration::from_secs(1);
 
 /// How the resources of one cluster are read.
 #[derive(Clone)]
-pub(crate) enum ReadMode {
+#[expect(private_interfaces, reason = "tests name only `Watch`")]
+pub enum ReadMode {
     /// They are kept up to date. Each watch holds a connection.
     Watch,
     /// Each is listed until that succeeds. The lists take turns on a few connections.
     ListOnce {
+        /// Where the lists come from.
         source: ListSource,
+        /// One permit for each list that may be in flight.
         turns: Arc<Semaphore>,
     },
 }

@@ -10,7 +10,7 @@ mod what_if;
 use redbutton::{
     config::profile,
     domain::Profile,
-    insight::capacity::{Answer, Level, WorkloadRequest, lose, what_if, with_reserve},
+    insight::capacity::{Answer, Forecast, Level, WorkloadRequest, what_if, with_reserve},
     inventory::Inventory,
     sources::dump,
 };
@@ -222,7 +222,7 @@ fn a_vm_requests_what_its_launcher_pod_will_request() {
 }
 
 fn stranded_reasons(items: Vec<Value>) -> Vec<String> {
-    let loss = lose(&cluster(items), "n1");
+    let loss = Forecast::of_loss(&cluster(items), "n1").loss;
     loss.stranded.into_iter().map(|pod| pod.why).collect()
 }
 

@@ -83,7 +83,7 @@ fn the_end_of_a_long_log_is_kept() {
         read_files(&files),
         read_files(&[("logs.tar", &tar(&files))]),
     ] {
-        let kept = dump.logs.get("shop", "a", "app", false).unwrap().unwrap();
+        let kept = dump.logs.at(&log_key("app", false)).unwrap().unwrap();
         assert!(kept.starts_with("line of a log\n") && kept.ends_with("last\n"));
         assert!((10_000_000..=10 << 20).contains(&kept.len()));
     }

@@ -38,10 +38,10 @@ fn cluster_info_dump_is_read_as_a_directory_and_as_one_stream() {
             Freshness::Live(_)
         ));
         assert_eq!(
-            dump.logs.get("shop", "a", "app", false),
+            dump.logs.at(&log_key("app", false)),
             Some(Ok("{\"kind\": \"log\""))
         );
-        assert_eq!(dump.logs.get("shop", "a", "side", false), Some(Err("gone")));
+        assert_eq!(dump.logs.at(&log_key("side", false)), Some(Err("gone")));
     }
 }
 
@@ -80,7 +80,7 @@ fn an_insights_archive_is_read() {
     );
     assert!(inventory.customs.contains_key("ClusterOperator"));
     assert_eq!(inventory.ingresses.len(), 0);
-    assert_eq!(dump.logs.get("shop", "a", "app", true), Some(Ok("panic\n")));
+    assert_eq!(dump.logs.at(&log_key("app", true)), Some(Ok("panic\n")));
     let mut visited = 0;
     manifests(&path, &["Pod"], &mut |_, _| visited += 1).unwrap();
     assert_eq!(visited, 1);
@@ -108,8 +108,8 @@ fn a_support_bundle_is_read() {
     ]);
     assert_eq!(dump.inventory.pods.len(), 1);
     assert_eq!(dump.inventory.claims.len(), 1);
-    assert_eq!(dump.logs.get("shop", "a", "app", false), Some(Ok("up\n")));
-    assert_eq!(dump.logs.get("shop", "a", "app", true), Some(Ok("panic\n")));
+    assert_eq!(dump.logs.at(&log_key("app", false)), Some(Ok("up\n")));
+    assert_eq!(dump.logs.at(&log_key("app", true)), Some(Ok("panic\n")));
     let skipped = skipped(&dump);
     assert!(
         matches!(&skipped[..], [only] if only.ends_with("events is forbidden")),

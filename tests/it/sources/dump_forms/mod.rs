@@ -7,7 +7,10 @@ mod texts;
 
 use std::io::{Cursor, Write};
 
-use redbutton::sources::dump::{Dump, read};
+use redbutton::{
+    domain::{Key, LogKey},
+    sources::dump::{Dump, read},
+};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
@@ -25,6 +28,11 @@ fn pod(name: &str) -> Value {
             "lastState": {"terminated": {"exitCode": 1, "reason": "Error"}},
         }]},
     })
+}
+
+/// Names a log of the pod `shop/a`.
+fn log_key(container: &str, previous: bool) -> LogKey {
+    LogKey::of(&Key::new("shop", "a"), &container.into(), previous)
 }
 
 fn pod_yaml(name: &str) -> String {

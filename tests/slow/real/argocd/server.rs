@@ -118,7 +118,7 @@ impl ArgoCd {
                 username: "admin".into(),
                 password: password.await?.into(),
             };
-            let token = argocd::token(&self.settings_with(credentials)).await?;
+            let token = token(&self.settings_with(credentials)).await?;
             std::fs::write(self.token_file(), token.expose_secret()).unwrap();
             // The program refuses a token that others can read.
             std::fs::set_permissions(self.token_file(), PermissionsExt::from_mode(0o600)).unwrap();
@@ -166,7 +166,7 @@ impl ArgoCd {
             username: "dev".into(),
             password: password.unwrap().into(),
         });
-        until("the login", async || argocd::token(&settings).await).await;
+        until("the login", async || token(&settings).await).await;
         settings
     }
 
@@ -304,4 +304,9 @@ fn spawn(assets: &Path, folder: &Path, port: u16, repo: u16) -> Vec<Server> {
             format!("{client} {resync} --commit-server={unused}"),
         ),
     ]
+}
+
+async fn token(settings: &ArgoSettings) -> Result<secrecy::SecretString, String> {
+    let token = argocd::session_token(settings).await;
+    token.map_err(|err| err.to_string())
 }

@@ -16,10 +16,11 @@ use axum::{
 use redbutton::{
     domain::{Freshness, Kind},
     inventory::SourceId,
-    sources::kube::{KubeSettings, follow},
+    sources::kube::KubeSettings,
 };
 
 use super::{KubeconfigFixture, console::Console, tls_proxy};
+use crate::support::watch::watch_cluster;
 
 /// Upper limit on pod requests over a few lists and retries. More would be a request storm.
 const REQUEST_LIMIT: usize = 20;
@@ -70,7 +71,7 @@ impl NoWatchFixture {
             ..KubeSettings::default()
         };
         let console = Console::spawn(SourceId::Kube, |tx| {
-            let source = follow(settings, tx).unwrap();
+            let source = watch_cluster(settings, tx);
             async move {
                 let _source = source;
                 std::future::pending().await

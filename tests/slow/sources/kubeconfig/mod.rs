@@ -6,6 +6,7 @@ use crate::{
         scenario::start,
         system::{POSIX_PATH, write_script},
     },
+    support::watch::watch_cluster,
     support::{console, shared_lab},
 };
 mod auth;
@@ -28,7 +29,7 @@ use base64::Engine;
 use redbutton::{
     inventory::{SourceId, SourceState, Update},
     lab::{Options, Running},
-    sources::kube::{KubeSettings, follow},
+    sources::kube::KubeSettings,
 };
 use tokio::sync::mpsc;
 
@@ -288,7 +289,7 @@ async fn new_credentials_are_picked_up_without_a_restart() {
         ..KubeSettings::default()
     };
     let (tx, mut rx) = mpsc::channel(1000);
-    let _source = follow(settings, tx).unwrap();
+    let _source = watch_cluster(settings, tx);
     let mut until = async |wanted: fn(&SourceState) -> bool| {
         let deadline = Instant::now() + Duration::from_secs(180);
         loop {

@@ -12,12 +12,15 @@ use futures::future::{self, BoxFuture, FutureExt};
 use redbutton::{
     domain::{Freshness, Kind},
     inventory::SourceId,
-    sources::kube::{KubeSettings, follow},
+    sources::kube::KubeSettings,
 };
 use regex::Regex;
 
 use super::{KubeconfigFixture, console::Console, output_text, tls_proxy};
-use crate::support::mock_server::{self, MockServer};
+use crate::support::{
+    mock_server::{self, MockServer},
+    watch::watch_cluster,
+};
 
 /// The response of a proxy, or `None` to pass the request on.
 pub(super) type Reply = BoxFuture<'static, Option<Response>>;
@@ -176,7 +179,7 @@ async fn a_stalled_list_is_reported_and_read_again_and_a_later_silence_is_an_out
         ..KubeSettings::default()
     };
     let mut console = Console::spawn(SourceId::Kube, |tx| {
-        let source = follow(settings, tx).unwrap();
+        let source = watch_cluster(settings, tx);
         async move {
             let _source = source;
             future::pending().await
