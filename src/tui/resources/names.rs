@@ -66,7 +66,7 @@ fn in_dump(app: &App, name: &str) -> Option<Target> {
 }
 
 /// Whether a word is only an alias of a table, and the plural or short name of another kind on the
-/// server. `machines` are VMs, except on a cluster that has Machines.
+/// server. `volumes` are PVs, except on a cluster that has a kind Volume.
 fn is_taken_by_other_kind(app: &App, view: TableId, word: &str) -> bool {
     let is_named =
         |kind: &ApiKind| kind.plural == word || kind.short_names.iter().any(|short| short == word);

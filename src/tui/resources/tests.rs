@@ -37,7 +37,7 @@ fn app() -> App {
     let mut app = App::new(Profile::default(), theme, keys, StartMode::Live, at(60));
     for (name, group) in [
         ("Widget", "a.example"),
-        ("Machine", "machine.openshift.io"),
+        ("Volume", "longhorn.io"),
         ("Task", "tekton.dev"),
     ] {
         let record = kind(name, group).record(&ReadState::Listed);
@@ -228,8 +228,8 @@ fn a_name_that_the_server_lacks_closes_the_table_with_a_notice() {
 #[test]
 fn a_kind_wins_over_an_alias_and_not_over_the_name_of_a_table() {
     let mut app = app();
-    press(&mut app, ":machines\r");
-    assert_eq!(watch(&mut app).1.name, "machines");
+    press(&mut app, ":volumes\r");
+    assert_eq!(watch(&mut app).1.name, "volumes");
     press(&mut app, ":tasks\r");
     assert!(app.outbox.is_empty());
     press(&mut app, ":task\t\t\r");

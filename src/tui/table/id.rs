@@ -46,12 +46,12 @@ pub(crate) enum TableId {
     Stored,
 }
 
-/// Command-bar words for each table. Help and completion offer the first.
+/// Command-bar words for each table. Help and completion offer the first, and stored views hold it.
 const COMMAND_WORDS: &[(TableId, &[&str])] = &[
     (TableId::Nodes, &["nodes", "node", "no", "blades"]),
     (TableId::Hosts, &["hosts", "host"]),
     (TableId::Incidents, &["incidents", "incident"]),
-    (TableId::Symptoms, &["symptoms", "troubles"]),
+    (TableId::Symptoms, &["symptoms"]),
     (TableId::Alerts, &["alerts", "alert"]),
     (TableId::Timeline, &["timeline", "changes"]),
     (TableId::Findings, &["policy", "findings", "rules"]),
@@ -59,12 +59,12 @@ const COMMAND_WORDS: &[(TableId, &[&str])] = &[
     (TableId::Containers, &["containers", "container"]),
     (
         TableId::Claims,
-        &["pvc", "persistentvolumeclaims", "claims", "storage"],
+        &["pvc", "persistentvolumeclaims", "storage"],
     ),
     (TableId::Volumes, &["pv", "persistentvolumes", "volumes"]),
     (TableId::Classes, &["storageclasses", "sc", "classes"]),
     (TableId::Apps, &["applications", "apps", "app", "argo"]),
-    (TableId::Vms, &["vms", "vm", "vmi", "machines"]),
+    (TableId::Vms, &["vms", "vm", "vmi"]),
     (
         TableId::Guests,
         &["guests", "lxc", "qemu", "proxmox", "pve"],
@@ -259,10 +259,10 @@ mod tests {
     fn standard_word_is_offered_and_its_alias_opens_the_same_table() {
         for (word, alias) in [
             ("nodes", "blades"),
-            ("pvc", "claims"),
+            ("pvc", "storage"),
             ("pv", "volumes"),
             ("storageclasses", "classes"),
-            ("vms", "machines"),
+            ("vms", "vm"),
             ("pdb", "budgets"),
         ] {
             assert!(TableId::words().any(|offered| offered == word), "{word}");

@@ -21,20 +21,11 @@ const OPERATORS: [char; 14] = [
     '.', '\\', '+', '*', '?', '(', ')', '|', '[', ']', '{', '}', '^', '$',
 ];
 /// Other names that `column:value` accepts, each with the column that it stands for.
-const COLUMN_ALIASES: [(&str, &str); 13] = [
+const COLUMN_ALIASES: [(&str, &str); 4] = [
     ("ns", "namespace"),
-    ("about", "id"),
     ("blade", "node"),
     ("claim", "pvc"),
     ("claims", "pvcs"),
-    ("of", "source"),
-    ("past", "history"),
-    ("times", "count"),
-    ("took", "time"),
-    ("unwell", "unhealthy"),
-    ("what", "details"),
-    ("what", "title"),
-    ("why", "reason"),
 ];
 
 /// The reason why a filter is probably not finished.
@@ -213,6 +204,6 @@ pub(super) fn position(columns: &[Column], name: &str) -> Option<usize> {
         let exact = names.iter().position(|name| name == wanted);
         exact.or_else(|| names.iter().position(|name| name.starts_with(wanted)))
     };
-    let mut aliases = COLUMN_ALIASES.iter().filter(|(alias, _)| *alias == wanted);
-    find(&wanted).or_else(|| aliases.find_map(|(_, column)| find(column)))
+    let alias = COLUMN_ALIASES.iter().find(|(alias, _)| *alias == wanted);
+    find(&wanted).or_else(|| alias.and_then(|(_, column)| find(column)))
 }

@@ -102,9 +102,10 @@ fn filters_by_word_negation_column_and_label() {
 #[test]
 fn alias_selects_a_column_unless_another_has_that_name() {
     assert_eq!(names("blade:node3"), ["sonarr-1"]);
-    let columns = ["NAMESPACE", "TIME", "TOOK", "TITLE", "PVCS"].map(|name| column(name, false, 0));
-    let found = ["ns", "took", "what", "claim", "why"].map(|name| position(&columns, name));
-    assert_eq!(found, [Some(0), Some(2), Some(3), Some(4), None]);
+    let columns =
+        ["NAMESPACE", "NODE", "BLADE", "PVCS", "REASON"].map(|name| column(name, false, 0));
+    let found = ["ns", "blade", "claim", "claims", "why"].map(|name| position(&columns, name));
+    assert_eq!(found, [Some(0), Some(2), Some(3), Some(3), None]);
 }
 
 #[test]
