@@ -62,7 +62,8 @@ mod par_map;
 mod push_check;
 #[cfg_attr(doc, doc(hidden))]
 pub mod redbutton;
-mod runtime;
+#[cfg_attr(doc, doc(hidden))]
+pub mod runtime;
 #[cfg_attr(doc, doc(hidden))]
 pub mod sources;
 #[cfg(test)]
@@ -71,7 +72,8 @@ mod text;
 mod text_file;
 #[cfg_attr(doc, doc(hidden))]
 pub mod tui;
-mod workflows;
+#[cfg_attr(doc, doc(hidden))]
+pub mod workflows;
 mod yaml;
 
 pub use cluster::{Cluster, Error};

@@ -7,7 +7,7 @@ use crate::domain::{Kind, Lookup, Object, ObjectRef, Text};
 
 /// Objects that are added to a copy of the inventory while a change is planned.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Supplement {
+pub struct Supplement {
     pub objects: Vec<Object>,
     /// What could not be read, each with the reason.
     pub unread: Vec<String>,

@@ -12,7 +12,7 @@ pub(crate) mod git;
 pub(crate) mod keep;
 mod model;
 pub(crate) mod new_files;
-pub(crate) mod operation;
+pub mod operation;
 mod planner;
 pub(crate) mod requests;
 pub(crate) mod reveal;
@@ -22,22 +22,25 @@ pub use crate::compat::redbutton::{
 };
 pub(crate) use exec::alertmanager::SilenceWriter;
 pub use exec::argocd::ArgoWriter;
-pub(crate) use exec::conflict::{Planner, PlannerError};
-pub(crate) use exec::executor::{Executor, NotStarted, Running};
+pub use exec::conflict::Planner;
+pub(crate) use exec::conflict::PlannerError;
+pub use exec::executor::Executor;
+pub(crate) use exec::executor::{NotStarted, Running};
 pub(crate) use exec::keeper::{Keeper, NotKept};
 pub use exec::kube::KubeWriter;
 pub(crate) use exec::kube::apply_dry_run::{ApplyDryRun, ApplyMethod, ManifestChange};
 pub use exec::proxmox::PveWriter;
 pub(crate) use exec::recover::recover_within;
 pub use exec::recover::{Readers, Settled};
-pub(crate) use exec::writer::{Executed, Writer};
-pub use gate::confirm::GateError;
+pub use exec::writer::{Executed, Writer};
+pub use gate::change::Change;
+pub use gate::confirm::{Authorized, Confirmation, GateError, Origin};
 pub use gate::glass::{Glass, GlassError, ReadOnly};
 pub use gate::tier_overrides::Rules;
 pub(crate) use gate::tier_overrides::{NamedAction, named_actions};
 pub(crate) use gate::{
-    change::{Change, Work, WorkKind},
-    confirm::{Authorized, AuthorizedWork, Confirmation, Origin},
+    change::{Work, WorkKind},
+    confirm::AuthorizedWork,
     outlook::{Section, Statement, Topic},
     summary::{Route, Summary},
 };
@@ -54,12 +57,17 @@ pub(crate) use model::{
     data_effect::{Exposure, KeepOffer},
     drift::{InGit, when_healed},
     git_way::{GitField, GitLookup, GitWay},
-    plan::{OperationPlan, TargetDetails},
+    plan::TargetDetails,
 };
-pub use model::{dry_run::DryRun, plan::DataAtRisk, refusal::Refusal, sync_options::SyncOptions};
+pub use model::{
+    dry_run::DryRun,
+    plan::{DataAtRisk, OperationPlan},
+    refusal::Refusal,
+    sync_options::SyncOptions,
+};
 pub(crate) use operation::proxmox::plan::{GuestOptions, plan as plan_guests};
 pub(crate) use planner::{
     impact::{gitops::describe_sources, kept::outside_the_gate, ownership::CRD},
-    plan_change, plan_operation,
     replan::{NotPlanned, PlanInputs},
 };
+pub use planner::{plan_change, plan_operation};

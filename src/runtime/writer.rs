@@ -114,7 +114,7 @@ impl WriteConnection {
 }
 
 /// Returns the executor for a change that `who` has confirmed. Every change gets it here.
-pub(crate) fn executor(ctx: &Ctx, who: &str) -> Executor {
+pub fn executor(ctx: &Ctx, who: &str) -> Executor {
     let (progress, journal, ctx) = (journal::auto_progress(ctx), journal::of(ctx), ctx.clone());
     // Without a cluster, no server has named the user. `who` may still name the client of a request.
     let has_user = who.starts_with(|first| first != ' ');
@@ -150,11 +150,12 @@ async fn keeper(mut ctx: Ctx, context: String) -> Option<Keeper> {
     })
 }
 
-pub(crate) async fn kube_writer(
+/// Connects to the cluster of a context.
+pub async fn kube_writer(
     ctx: &Ctx,
     context: &str,
     stop: Stop,
-) -> Result<Box<KubeWriter>, WriterError> {
+) -> Result<Box<KubeWriter>, ConnectError> {
     // the kubeconfig's current context may have changed since the plan was shown
     let settings = KubeSettings {
         context: Some(context.to_owned()),

@@ -6,5 +6,5 @@ pub(crate) mod evidence;
 pub(crate) mod git_way;
 pub(crate) mod investigate;
 pub(crate) mod policy;
-pub(crate) mod replan;
+pub mod replan;
 pub(crate) mod unwatched;

@@ -78,15 +78,15 @@ pub(crate) async fn plan_again(
 }
 
 /// Plans an operation again after its request has met a conflict.
-pub(crate) struct ServerPlanner<'a> {
-    pub ctx: &'a Ctx,
-    pub reader: Option<KubeReader>,
-    pub inputs: PlanInputs,
+pub struct ServerPlanner<'a> {
+    pub(crate) ctx: &'a Ctx,
+    pub(crate) reader: Option<KubeReader>,
+    pub(crate) inputs: PlanInputs,
 }
 
 impl<'a> ServerPlanner<'a> {
     /// The planner of a subcommand.
-    pub(crate) fn of(ctx: &'a Ctx, snapshot: &Snapshot, rules: &Rules) -> Self {
+    pub fn of(ctx: &'a Ctx, snapshot: &Snapshot, rules: &Rules) -> Self {
         let inputs = PlanInputs {
             inventory: snapshot.inventory.clone(),
             profile: ctx.profile.clone(),

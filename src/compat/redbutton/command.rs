@@ -125,37 +125,3 @@ pub fn as_plan(
     let planned = plan_command(judgement, inventory, profile, now)?;
     planned.map(Plan::try_of).transpose()
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::{journal::Registry, redbutton::command::judge_line};
-
-    #[test]
-    fn only_read_only_commands_run_without_the_glass() {
-        let now = Time::from_second(10).unwrap();
-        let registry = Registry::bundled("seed-lab");
-        let try_line = |line: &str, glass: &Glass, typed: &str| {
-            clear(&judge_line(line, &registry), glass, "lab", typed, now).map(|_| ())
-        };
-        let closed = Glass::default();
-        let mut open = Glass::default();
-        open.smash("lab", "why", Time::from_second(60).unwrap())
-            .unwrap();
-        assert_eq!(try_line("oc get pods", &closed, ""), Ok(()));
-        assert_eq!(
-            try_line("oc scale deploy/x --replicas=1", &closed, ""),
-            Err(GateError::Glass)
-        );
-        assert_eq!(try_line("oc get pods | wc -l", &closed, ""), Ok(()));
-        assert_eq!(
-            try_line("oc get pods -n $(cat name) | wc -l", &closed, ""),
-            Err(GateError::Glass)
-        );
-        assert_eq!(
-            try_line("oc delete pod x", &open, ""),
-            Err(GateError::Typed("delete".into()))
-        );
-        assert_eq!(try_line("oc delete pod x", &open, "delete"), Ok(()));
-    }
-}

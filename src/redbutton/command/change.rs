@@ -15,9 +15,9 @@ use crate::{
 
 /// A command line, and what is known about its effect.
 #[derive(Clone, Debug)]
-pub(crate) struct TypedCommand {
+pub struct TypedCommand {
     pub judgement: Judgement,
-    pub assessment: Assessment,
+    pub(crate) assessment: Assessment,
 }
 
 impl TypedCommand {
@@ -197,4 +197,82 @@ fn verdict_lines(judgement: &Judgement) -> Vec<ImpactLine> {
         lines.push(ImpactLine::new(ImpactLevel::Plain, text));
     }
     lines
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{
+        domain::{Profile, Time},
+        inventory::Inventory,
+        redbutton::{Authorized, Confirmation, GateError, Glass, Origin},
+    };
+
+    /// Answers the dialog of a command in the context `lab`.
+    fn confirm(
+        command: TypedCommand,
+        glass: &Glass,
+        typed: &str,
+        now: Time,
+    ) -> Result<Authorized<TypedCommand>, GateError> {
+        let answer = Confirmation {
+            typed,
+            ..Confirmation::at_once(Origin::Console(glass), now)
+        };
+        let change = command.into_change("lab", None, DryRun::None);
+        change.confirm(answer).map_err(|refused| {
+            let (_, err) = *refused;
+            err
+        })
+    }
+
+    #[test]
+    fn the_override_of_a_command_without_a_plan_is_typed_and_journalled() {
+        let now = Time::UNIX_EPOCH;
+        let judgement = judge_line("helm uninstall plex", &Registry::default());
+        let command = TypedCommand {
+            assessment: Assessment::of(&judgement, &Inventory::new(), &Profile::default(), now),
+            judgement,
+        };
+        let mut glass = Glass::default();
+        glass.smash("lab", "a test", Time::MAX).unwrap();
+        assert!(confirm(command.clone(), &glass, "uninstall", now).is_err());
+        let authorized = confirm(command, &glass, "delete without a backup", now).unwrap();
+        assert_eq!(
+            authorized.authorization().intent("me", "1", now).overridden,
+            "delete without a backup"
+        );
+    }
+
+    #[test]
+    fn only_read_only_commands_run_without_the_glass() {
+        let now = Time::from_second(10).unwrap();
+        let registry = Registry::bundled("seed-lab");
+        let try_line = |line: &str, glass: &Glass, typed: &str| {
+            let command = TypedCommand {
+                judgement: judge_line(line, &registry),
+                assessment: Assessment::unknown(),
+            };
+            confirm(command, glass, typed, now).map(drop)
+        };
+        let closed = Glass::default();
+        let mut open = Glass::default();
+        open.smash("lab", "why", Time::from_second(60).unwrap())
+            .unwrap();
+        assert_eq!(try_line("oc get pods", &closed, ""), Ok(()));
+        assert_eq!(
+            try_line("oc scale deploy/x --replicas=1", &closed, ""),
+            Err(GateError::Glass)
+        );
+        assert_eq!(try_line("oc get pods | wc -l", &closed, ""), Ok(()));
+        assert_eq!(
+            try_line("oc get pods -n $(cat name) | wc -l", &closed, ""),
+            Err(GateError::Glass)
+        );
+        assert_eq!(
+            try_line("oc delete pod x", &open, ""),
+            Err(GateError::Typed("delete".into()))
+        );
+        assert_eq!(try_line("oc delete pod x", &open, "delete"), Ok(()));
+    }
 }

@@ -47,7 +47,8 @@ pub(crate) use terminal::{
 };
 pub(super) use to_plan::is_drain;
 
-pub(crate) use to_plan::{edited_object, plan_command};
+pub(crate) use to_plan::edited_object;
+pub use to_plan::plan_command;
 pub use verdict::{Judgement, Part, Verdict};
 
 /// Whether a tool is in the catalog.

@@ -42,7 +42,7 @@ enum CheckError {
 }
 
 /// The client that writes to Alertmanager.
-pub(crate) struct SilenceWriter {
+pub struct SilenceWriter {
     reader: Alertmanager,
     http: reqwest::Client,
     pub(super) stop: Stop,

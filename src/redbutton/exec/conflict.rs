@@ -23,7 +23,8 @@ pub(super) const OTHER_SERVER: &str = "the request is for another kind of server
 pub(crate) type PlannerError = Box<dyn Error + Send + Sync>;
 
 /// Plans a change again from what the server has now.
-pub(crate) trait Planner: Sync {
+pub trait Planner: Sync {
+    /// Returns the current plan of the change that was shown.
     fn plan_again<'a>(
         &'a self,
         shown: &'a OperationPlan,

@@ -17,7 +17,7 @@ use crate::{
 
 /// The reason why a confirmed change was not started.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum NotStarted {
+pub enum NotStarted {
     #[error("the journal cannot be written: {}: {source}", path.display())]
     Journal { path: PathBuf, source: io::Error },
     #[error("{0}. This change counted on it")]
@@ -41,7 +41,7 @@ pub(crate) enum NotRecorded {
 }
 
 /// Starts confirmed changes in the name of one user.
-pub(crate) struct Executor {
+pub struct Executor {
     journal: Journal,
     user: String,
     find_keeper: Option<FindKeeper>,

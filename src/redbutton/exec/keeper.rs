@@ -37,7 +37,7 @@ pub(super) struct Occasion<'a> {
 
 /// The reason why the volumes that a change may delete are not kept.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum NotKept {
+pub enum NotKept {
     #[error("volumes are no longer kept")]
     Off,
     #[error("volumes could not be kept: {0}")]

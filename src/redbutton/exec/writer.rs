@@ -41,7 +41,8 @@ fn is_kept_first(plan: &OperationPlan, message: &str) -> bool {
 }
 
 /// The end of a confirmed plan.
-pub(crate) struct Executed {
+pub struct Executed {
+    /// How the change ended.
     pub outcome: Outcome,
     /// The plan to ask about instead, if its only target changed after the confirmation.
     pub successor: Option<OperationPlan>,
@@ -49,17 +50,21 @@ pub(crate) struct Executed {
 
 /// The client for the server that has the targets of a plan.
 #[derive(Clone, Copy)]
-pub(crate) enum Writer<'a> {
+pub enum Writer<'a> {
+    /// A Kubernetes API server.
     Kubernetes(&'a KubeWriter),
+    /// Argo CD's own API.
     ArgoCd(&'a ArgoWriter),
+    /// A Proxmox VE installation.
     Proxmox(&'a PveWriter),
+    /// An Alertmanager.
     Alertmanager(&'a SilenceWriter),
 }
 
 impl<'a> Writer<'a> {
     /// Checks a plan before its dialog opens, and adds what only the server knows. With a planner, an
     /// outdated plan is replaced. One for Argo CD is refused: see [`OperationPlan::revised`].
-    pub(crate) async fn preflight(
+    pub async fn preflight(
         self,
         plan: &mut OperationPlan,
         planner: Option<&dyn Planner>,
@@ -188,7 +193,7 @@ impl<'a> Writer<'a> {
     }
 
     /// Executes a confirmed plan between its two journal entries.
-    pub(crate) async fn execute(
+    pub async fn execute(
         self,
         authorized: Authorized<OperationPlan>,
         executor: &Executor,

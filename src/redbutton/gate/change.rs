@@ -11,7 +11,7 @@ use crate::redbutton::{
 /// A change: its description, what it needs, and the work `W` that makes it. Outside `redbutton` it
 /// can only be read.
 #[derive(Clone, Debug)]
-pub(crate) struct Change<W = Work> {
+pub struct Change<W = Work> {
     summary: Summary,
     needs: Needs,
     work: W,
@@ -19,7 +19,7 @@ pub(crate) struct Change<W = Work> {
 
 /// The work of any change that has a dialog.
 #[derive(Clone, Debug)]
-pub(crate) enum Work {
+pub enum Work {
     Operation(Box<OperationPlan>),
     Command(Box<TypedCommand>),
     Git(Box<GitPlan>),
@@ -145,9 +145,12 @@ impl WorkKind for GitPlan {
     }
 }
 
-impl<W: WorkKind> Change<W> {
+impl<W> Change<W> {
     /// Compares it with its second plan. Returns that plan if it does more, to be confirmed instead.
-    pub(crate) fn superseded_by(&mut self, mut current: Work) -> Option<W> {
+    pub(crate) fn superseded_by(&mut self, mut current: Work) -> Option<W>
+    where
+        W: WorkKind,
+    {
         let mut shown = self.work.to_work();
         let differences = shown.growth(&current);
         if !differences.is_empty() {
@@ -166,12 +169,12 @@ impl<W: WorkKind> Change<W> {
 
 impl OperationPlan {
     /// Describes it for the gate.
-    pub(crate) fn into_change(self, dry_run: DryRun) -> Change<Self> {
+    pub fn into_change(self, dry_run: DryRun) -> Change<Self> {
         Change::new(Summary::of_plan(&self, dry_run), self)
     }
 
     /// What it needs by itself.
-    pub(crate) fn needs(&self) -> Needs {
+    pub fn needs(&self) -> Needs {
         Needs::of(&Summary::of_plan(self, DryRun::None))
     }
 }

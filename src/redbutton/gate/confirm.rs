@@ -33,7 +33,8 @@ pub enum GateError {
 
 /// Where a change is confirmed.
 #[derive(Clone, Copy)]
-pub(crate) enum Origin<'a> {
+pub enum Origin<'a> {
+    /// The console, with its glass.
     Console(&'a Glass),
     /// A subcommand, which has no glass. It gives this reason to the journal.
     Subcommand(&'a str),
@@ -41,11 +42,14 @@ pub(crate) enum Origin<'a> {
 
 /// The user's answer to a change.
 #[derive(Clone, Copy)]
-pub(crate) struct Confirmation<'a> {
+pub struct Confirmation<'a> {
+    /// Where it is given.
     pub origin: Origin<'a>,
+    /// The text that was typed.
     pub typed: &'a str,
     /// The time since which the change has been shown.
     pub shown: Time,
+    /// The time of the answer.
     pub now: Time,
 }
 
@@ -74,7 +78,7 @@ pub(crate) struct Authorization {
 
 /// A confirmed change with its work. Only this module creates one, and executing it consumes it.
 #[derive(Debug)]
-pub(crate) struct Authorized<W = Work> {
+pub struct Authorized<W = Work> {
     authorization: Authorization,
     work: W,
 }
@@ -133,8 +137,8 @@ impl<W> Change<W> {
         (!needs.accepts(answer.typed)).then(|| GateError::Typed(needs.typed.clone()))
     }
 
-    /// Confirms it, or returns it with the [objection](Self::objection).
-    pub(crate) fn confirm(
+    /// Confirms it, or returns it with the objection.
+    pub fn confirm(
         self,
         answer: Confirmation<'_>,
     ) -> Result<Authorized<W>, Box<(Self, GateError)>> {
@@ -222,7 +226,8 @@ impl<W> Authorized<W> {
         &self.authorization
     }
 
-    pub(crate) const fn work(&self) -> &W {
+    /// The work that was confirmed.
+    pub const fn work(&self) -> &W {
         &self.work
     }
 
@@ -254,5 +259,112 @@ impl From<Authorized<OperationPlan>> for Authorized<TypedCommand> {
             authorization: action.authorization,
             work: TypedCommand::of_plan(action.work),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{
+        domain::ObjectRef,
+        redbutton::{
+            DataAtRisk, Target,
+            operation::{Operation, StorageOperation},
+        },
+    };
+
+    fn at(second: i64) -> Time {
+        Time::from_second(second).unwrap()
+    }
+
+    fn pvc_plan(tier: Tier, unsaved: DataAtRisk) -> OperationPlan {
+        let pvc = ObjectRef::new("PersistentVolumeClaim", "media", "plex");
+        let delete = Operation::Storage(StorageOperation::DeletePvc);
+        let mut plan = OperationPlan::new(delete, "lab".into());
+        plan.targets = vec![Target::new(pvc, "u", "1")];
+        plan.tier = tier;
+        plan.unsaved = unsaved;
+        plan
+    }
+
+    fn open() -> Glass {
+        let mut glass = Glass::default();
+        glass.smash("lab", "why", at(100)).unwrap();
+        glass
+    }
+
+    fn confirm_error(
+        plan: OperationPlan,
+        dry: DryRun,
+        glass: &Glass,
+        typed: &str,
+        now: Time,
+    ) -> Option<GateError> {
+        let answer = Confirmation {
+            origin: Origin::Console(glass),
+            typed,
+            shown: at(0),
+            now,
+        };
+        let (_, err) = *plan.into_change(dry).confirm(answer).err()?;
+        Some(err)
+    }
+
+    #[test]
+    fn confirmation_needs_the_glass_the_dry_run_and_the_typed_text() {
+        let plan = || pvc_plan(Tier::Destroy, DataAtRisk::Nothing);
+        assert_eq!(
+            confirm_error(plan(), DryRun::Passed, &open(), "plex", at(1)),
+            None
+        );
+        assert_eq!(
+            confirm_error(plan(), DryRun::Passed, &Glass::default(), "plex", at(1)),
+            Some(GateError::Glass)
+        );
+        assert_eq!(
+            confirm_error(plan(), DryRun::Passed, &open(), "plex", at(100)),
+            Some(GateError::Glass)
+        );
+        assert_eq!(
+            confirm_error(plan(), DryRun::Passed, &open(), "ple", at(1)),
+            Some(GateError::Typed("plex".into()))
+        );
+        assert_eq!(
+            confirm_error(plan(), DryRun::Passed, &open(), "", at(1)),
+            Some(GateError::Typed("plex".into()))
+        );
+        assert!(matches!(
+            confirm_error(plan(), DryRun::Refused("no".into()), &open(), "plex", at(1)),
+            Some(GateError::DryRun(_))
+        ));
+    }
+
+    #[test]
+    fn a_missing_backup_needs_the_override_and_a_cool_down() {
+        let plan = || pvc_plan(Tier::Catastrophe, DataAtRisk::Lost);
+        assert_eq!(
+            confirm_error(plan(), DryRun::Passed, &open(), "plex", at(9)),
+            Some(GateError::Typed("lose the data of plex".into()))
+        );
+        assert_eq!(
+            confirm_error(
+                plan(),
+                DryRun::Passed,
+                &open(),
+                "lose the data of plex",
+                at(3)
+            ),
+            Some(GateError::CoolDown(2))
+        );
+        assert_eq!(
+            confirm_error(
+                plan(),
+                DryRun::Passed,
+                &open(),
+                "lose the data of plex",
+                at(9)
+            ),
+            None
+        );
     }
 }

@@ -8,7 +8,7 @@ const OVERRIDE: &str = "delete without a backup";
 
 /// What a change needs before it is made.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Needs {
+pub struct Needs {
     /// Whether the console's glass must be open.
     pub glass: bool,
     /// Whether a person must confirm it.

@@ -23,7 +23,7 @@ pub(crate) struct GitGate {
 
 /// The work of writing, committing or pushing a fix.
 #[derive(Clone, Debug)]
-pub(crate) struct GitPlan {
+pub struct GitPlan {
     pub(super) step: GitStep,
     pub(super) fix: PreparedFix,
     gate: GitGate,

@@ -40,10 +40,12 @@ pub enum DataAtRisk {
 
 /// The plan of an operation: what its dialog shows, and all that decides its requests.
 #[derive(Clone, Debug)]
-pub(crate) struct OperationPlan {
+pub struct OperationPlan {
+    /// The operation, with its parameters.
     pub operation: Operation,
     /// The name of the way that was chosen, for a guided operation.
     pub way: String,
+    /// The objects that it is performed on.
     pub targets: Vec<Target>,
     /// The kubeconfig context.
     pub context: String,
@@ -51,11 +53,13 @@ pub(crate) struct OperationPlan {
     pub commands: Vec<String>,
     /// Whether the command was typed, and is run instead of the requests.
     pub runs_as_typed: bool,
+    /// Its risk tier.
     pub tier: Tier,
     /// Seconds before a batch or a loss of data can be confirmed.
     pub cool_down_seconds: i64,
     /// The affected namespaces and kinds, in one line.
     pub scope: String,
+    /// Its impact, one line each.
     pub impact: Vec<ImpactLine>,
     pub(in crate::redbutton) loss: Loss,
     /// The way back for its last target, where that is more exact than its operation's.
@@ -96,8 +100,9 @@ pub(crate) struct OperationPlan {
     pub(in crate::redbutton) typing: Typing,
     /// The pods that a drain evicts, one list per node.
     pub evicted: Vec<Vec<Target>>,
+    /// The part that concerns Argo CD Applications.
     pub apps: AppPart,
-    pub details: TargetDetails,
+    pub(crate) details: TargetDetails,
     /// The steps of the chosen way.
     pub(in crate::redbutton) steps: Vec<Step>,
 }
@@ -172,7 +177,7 @@ pub(in crate::redbutton) const COOL_DOWN: i64 = 5;
 
 impl OperationPlan {
     /// An empty plan.
-    pub(crate) fn new(operation: Operation, context: String) -> Self {
+    pub fn new(operation: Operation, context: String) -> Self {
         Self {
             operation,
             way: String::new(),

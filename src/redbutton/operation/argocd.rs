@@ -26,13 +26,15 @@ use crate::{
 const APPROVED: &str = "argocd.argoproj.io/deletion-approved";
 const MANUAL_CHANGES: &str = "the manifests overwrite fields that were edited by hand";
 
+/// An operation on an Argo CD Application.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(test, derive(strum::EnumCount))]
-pub(crate) enum AppOperation {
+pub enum AppOperation {
     /// Compares it with Git again.
     Refresh,
     /// A refresh without Argo CD's manifest cache.
     HardRefresh,
+    /// Applies the manifests from Git.
     Sync(SyncOptions),
     /// Terminates its running operation.
     Terminate,

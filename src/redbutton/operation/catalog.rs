@@ -90,7 +90,7 @@ impl Operation {
 
     /// The operations that an object offers in its current state, mildest first, apart from the
     /// guided ones. The inventory adds the VMI and the migrations of a VM.
-    pub(crate) fn offered(object: &Object, inventory: Option<&Inventory>) -> Vec<Self> {
+    pub fn offered(object: &Object, inventory: Option<&Inventory>) -> Vec<Self> {
         let mut offered = match object {
             Object::App(app) => all(AppOperation::offered(app), Self::App),
             Object::Workload(workload) => all(WorkloadOperation::offered(workload), Self::Workload),

@@ -16,15 +16,24 @@ use crate::{
 
 /// A change that the Red Button can make, with its parameters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Operation {
+pub enum Operation {
+    /// On a Deployment, a StatefulSet or a DaemonSet.
     Workload(WorkloadOperation),
+    /// On a pod.
     Pod(PodOperation),
+    /// On a node.
     Node(NodeOperation),
+    /// On a PVC or a PV.
     Storage(StorageOperation),
+    /// On a Job or a CronJob.
     Job(JobOperation),
+    /// On an object of any kind.
     Object(ObjectOperation),
+    /// On a KubeVirt VM.
     Vm(VmOperation),
+    /// On an Argo CD Application.
     App(AppOperation),
+    /// On a Proxmox VE guest.
     Guest(GuestOperation),
     /// One whose parameters the user chooses from the ways that it offers.
     Guided(&'static Guided),
@@ -75,12 +84,12 @@ impl Operation {
     }
 
     /// Its name in the configuration and in the log.
-    pub(crate) const fn name(self) -> &'static str {
+    pub const fn name(self) -> &'static str {
         self.spec().name
     }
 
     /// Its tier unless its plan or the configuration raises it.
-    pub(crate) const fn built_in_tier(self) -> Tier {
+    pub const fn built_in_tier(self) -> Tier {
         self.spec().tier
     }
 
@@ -194,7 +203,7 @@ impl Operation {
     }
 
     /// Whether Argo CD performs it on one of its Applications.
-    pub(crate) const fn is_for_argocd(self) -> bool {
+    pub const fn is_for_argocd(self) -> bool {
         matches!(self, Self::App(_))
     }
 

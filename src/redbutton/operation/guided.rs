@@ -29,7 +29,7 @@ pub(crate) struct Offers {
 
 /// The definition of an operation that works out the ways in which it is possible.
 #[derive(Debug)]
-pub(crate) struct Guided {
+pub struct Guided {
     pub(super) spec: Spec,
     /// Its entry in the menu.
     pub(super) label: &'static str,

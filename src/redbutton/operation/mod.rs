@@ -18,18 +18,14 @@ pub(super) mod spec;
 pub(super) mod step;
 mod vm;
 
-pub(crate) use argocd::AppOperation;
-pub(crate) use definition::Operation;
+pub use argocd::AppOperation;
+pub use definition::Operation;
 pub(crate) use guided::Offers;
-pub(crate) use kubernetes::{
-    job::JobOperation,
-    node::NodeOperation,
-    object::ObjectOperation,
-    pod::PodOperation,
-    storage::StorageOperation,
-    undo::{ManagingApp, Rollback},
-    workload::WorkloadOperation,
+pub(crate) use kubernetes::undo::{ManagingApp, Rollback};
+pub use kubernetes::{
+    job::JobOperation, node::NodeOperation, object::ObjectOperation, pod::PodOperation,
+    storage::StorageOperation, workload::WorkloadOperation,
 };
-pub(crate) use proxmox::GuestOperation;
+pub use proxmox::GuestOperation;
 pub(crate) use step::Inputs;
-pub(crate) use vm::lifecycle::VmOperation;
+pub use vm::lifecycle::VmOperation;

@@ -36,7 +36,7 @@ use impact::{
 use no_op::refusal_if_no_op;
 
 /// Plans an operation on one or several objects.
-pub(crate) fn plan_operation(
+pub fn plan_operation(
     inventory: &Inventory,
     profile: &Profile,
     operation: Operation,
@@ -49,7 +49,7 @@ pub(crate) fn plan_operation(
 
 /// Like [`plan_operation`], for objects that may be known only from a supplement. `resources` selects
 /// among those of one Application, unless it is empty.
-pub(crate) fn plan_change(
+pub fn plan_change(
     inventory: &Inventory,
     supplement: &Supplement,
     profile: &Profile,

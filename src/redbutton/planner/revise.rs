@@ -17,12 +17,7 @@ impl OperationPlan {
     /// as outdated. The new plan needs its own preflight.
     ///
     /// Returns `None` if the plan was not outdated, or if the action is no longer possible.
-    pub(crate) fn revised(
-        &self,
-        inventory: &Inventory,
-        profile: &Profile,
-        now: Time,
-    ) -> Option<Self> {
+    pub fn revised(&self, inventory: &Inventory, profile: &Profile, now: Time) -> Option<Self> {
         let old = self.apps.shown.iter().map(|shown| &shown.standing.preview);
         if !old
             .clone()

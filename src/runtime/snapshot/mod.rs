@@ -201,7 +201,7 @@ pub(crate) async fn gather_promptly(ctx: &Ctx) -> Result<Snapshot, Unanswered> {
 }
 
 /// Takes a snapshot of the live cluster without its alerts. It prints and stores nothing.
-pub(crate) async fn live(ctx: &Ctx) -> Result<Snapshot, ConnectError> {
+pub async fn live(ctx: &Ctx) -> Result<Snapshot, ConnectError> {
     read_live(ctx, ListSource::WatchCache, false, false).await
 }
 
@@ -254,7 +254,7 @@ async fn read_live(
 impl Snapshot {
     /// Takes a snapshot of an inventory that the caller keeps up to date. Without a reader, `logs`
     /// are all the logs that there are.
-    pub(crate) fn of(
+    pub fn of(
         ctx: &Ctx,
         inventory: Inventory,
         logs: LogBook,

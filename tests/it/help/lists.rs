@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, path::Path};
 use redbutton::{
     domain::Object,
     insight::policy::Catalogue,
-    redbutton::{Action, Rules},
+    redbutton::{Rules, operation::Operation},
     sources::dump,
     tui::Keymap,
 };
@@ -110,7 +110,10 @@ fn actions_names_the_kinds_whose_menus_offer_them() {
     // each row on one line
     let text = output("actions").replace("\n   ", " ");
     for object in &objects {
-        for name in Action::for_object(object).into_iter().map(Action::name) {
+        for name in Operation::offered(object, None)
+            .into_iter()
+            .map(Operation::name)
+        {
             let row = text.lines().find(|row| row.split(' ').next() == Some(name));
             let mut words = row.expect(name).split([' ', ',']);
             let is_listed = words.any(|word| word == object.kind() || word == "any");

@@ -34,7 +34,7 @@ pub(super) use kubectl_reach::of_refused;
 
 /// Plans a line that is a single known command on objects selected by name, by label or with
 /// `--all`. Returns `None` for any other line.
-pub(crate) fn plan_command(
+pub fn plan_command(
     judgement: &Judgement,
     inventory: &Inventory,
     profile: &Profile,

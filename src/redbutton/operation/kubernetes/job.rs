@@ -34,14 +34,17 @@ const TIMEOUT: Duration = Duration::from_secs(300);
 const JOB_EFFECT: &str = "what the Job itself changes or deletes is not checked";
 const SUSPEND: Drift = Drift::Field("the suspend field", &["spec", "suspend"]);
 
+/// An operation on a Job or a CronJob.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(test, derive(strum::EnumCount))]
-pub(crate) enum JobOperation {
+pub enum JobOperation {
     /// Deletes a Job and its pods.
     Delete,
     /// Runs a CronJob once, now.
     Trigger,
+    /// Keeps a CronJob from starting Jobs.
     Suspend,
+    /// Lets a CronJob start Jobs again.
     Resume,
 }
 

@@ -29,10 +29,13 @@ use crate::{
 
 const UNSCHEDULABLE: Drift = Drift::Field("the unschedulable field", &["spec", "unschedulable"]);
 
+/// An operation on a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(test, derive(strum::EnumCount))]
-pub(crate) enum NodeOperation {
+pub enum NodeOperation {
+    /// Marks it unschedulable.
     Cordon,
+    /// Marks it schedulable.
     Uncordon,
     /// Cordons it and evicts its pods.
     Drain,

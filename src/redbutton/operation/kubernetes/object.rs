@@ -27,9 +27,10 @@ use crate::{
     },
 };
 
+/// An operation on an object of any kind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(test, derive(strum::EnumCount))]
-pub(crate) enum ObjectOperation {
+pub enum ObjectOperation {
     /// Deletes an object whose kind has no deletion of its own.
     Delete {
         /// Whether its dependents are orphaned instead of deleted.

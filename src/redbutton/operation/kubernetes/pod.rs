@@ -33,9 +33,11 @@ use crate::{
 /// The longest wait for the guest of a launcher pod to leave it.
 const EVACUATION_TIMEOUT: Duration = Duration::from_secs(900);
 
+/// An operation on a pod.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(test, derive(strum::EnumCount))]
-pub(crate) enum PodOperation {
+pub enum PodOperation {
+    /// Deletes it, whatever its PDBs allow.
     Delete,
     /// Deletes it only if its PDBs allow that.
     Evict,

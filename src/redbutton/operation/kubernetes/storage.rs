@@ -33,12 +33,15 @@ const GIB: i64 = 1 << 30;
 /// The longest wait for a volume to grow.
 const EXPANSION_TIMEOUT: Duration = Duration::from_secs(60);
 
+/// An operation on a PVC or a PV.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(test, derive(strum::EnumCount))]
-pub(crate) enum StorageOperation {
+pub enum StorageOperation {
+    /// Deletes a PVC.
     DeletePvc,
     /// Expands a PVC to this many Gi.
     ExpandPvc(u32),
+    /// Deletes a PV.
     DeletePv,
 }
 

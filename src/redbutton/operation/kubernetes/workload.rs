@@ -30,9 +30,11 @@ use crate::{
 /// The longest wait for the pods.
 const TIMEOUT: Duration = Duration::from_secs(300);
 
+/// An operation on a Deployment, a StatefulSet or a DaemonSet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(test, derive(strum::EnumCount))]
-pub(crate) enum WorkloadOperation {
+pub enum WorkloadOperation {
+    /// Replaces its pods with a rollout.
     Restart,
     /// Sets the number of replicas.
     Scale(i32),

@@ -27,18 +27,25 @@ const POWER: AnyOf = &["VM.PowerMgmt"];
 const SNAPSHOT: AnyOf = &["VM.Snapshot"];
 const ROLLBACK: AnyOf = &["VM.Snapshot", "VM.Snapshot.Rollback"];
 
-/// A number is the Unix time of a snapshot. The name of an existing one is in the plan's [`GuestTerms`].
+/// An operation on a Proxmox VE guest. The name of an existing snapshot is in the plan's `GuestTerms`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(test, derive(strum::EnumCount))]
-pub(crate) enum GuestOperation {
+pub enum GuestOperation {
+    /// Starts it.
     Start,
+    /// Lets a paused guest continue.
     Resume,
+    /// Shuts it down gracefully.
     Shutdown,
+    /// Shuts it down and starts it again.
     Reboot,
     /// Powers it off without a shutdown.
     Stop,
+    /// Takes a snapshot that is named after this Unix time.
     TakeSnapshot(i64),
+    /// Rolls it back to the snapshot with this Unix time.
     Rollback(i64),
+    /// Deletes the snapshot with this Unix time.
     DeleteSnapshot(i64),
     /// It is always refused, with the tool to use instead.
     Destroy,

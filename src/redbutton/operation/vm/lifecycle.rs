@@ -40,13 +40,19 @@ const TIMEOUT: Duration = Duration::from_secs(180);
 const MIGRATION_TIMEOUT: Duration = Duration::from_secs(900);
 const RUN_STRATEGY: Drift = Drift::Field("the run strategy", &["spec", "runStrategy"]);
 
+/// An operation on a KubeVirt VM.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(test, derive(strum::EnumCount))]
-pub(crate) enum VmOperation {
+pub enum VmOperation {
+    /// Starts it.
     Start,
+    /// Stops it.
     Stop,
+    /// Replaces its VMI.
     Restart,
+    /// Freezes its guest.
     Pause,
+    /// Lets a paused guest continue.
     Unpause,
     /// Moves it to another node while it runs.
     Migrate,

@@ -8,17 +8,18 @@ use redbutton::{
     inventory::Inventory,
     journal::Registry,
     redbutton::{
-        Action, Plan, Refusal, Tier,
-        command::{as_plan, judge_line},
+        OperationPlan, Refusal, Tier,
+        command::{judge_line, plan_command},
+        operation::{GuestOperation, NodeOperation, Operation, PodOperation, WorkloadOperation},
     },
 };
 use serde_json::{Value, json};
 
 use super::{claim, cluster, has_impact, losses, object};
 
-pub fn planned(inventory: &Inventory, line: &str) -> Result<Plan, Refusal> {
+pub fn planned(inventory: &Inventory, line: &str) -> Result<OperationPlan, Refusal> {
     let judgement = judge_line(line, &Registry::default());
-    let plan = as_plan(&judgement, inventory, &Profile::default(), Time::now());
+    let plan = plan_command(&judgement, inventory, &Profile::default(), Time::now());
     plan.unwrap_or_else(|| panic!("no plan for {line}"))
 }
 
@@ -61,16 +62,16 @@ fn objects_deleted_by_namespace_label_or_all_are_listed_by_name() {
     let inventory = cluster(items);
     let plan = planned(&inventory, "kubectl delete ns db").unwrap();
     assert_eq!(
-        (plan.tier, &*plan.typed()),
+        (plan.tier, &*plan.needs().typed),
         (Tier::Catastrophe, "lose the data of db")
     );
     for expected in ["1 workload: pg", "PVC db/web: 10 Gi", "PVC db/data: 10 Gi"] {
         assert!(has_impact(&plan, expected), "{expected}: {plan:?}");
     }
     let all = planned(&inventory, "oc delete pvc --all -n db").unwrap();
-    assert_eq!(all.typed(), "lose the data of data and 1 more");
+    assert_eq!(all.needs().typed, "lose the data of data and 1 more");
     let some = planned(&inventory, "oc delete pvc -l app=web -n db").unwrap();
-    assert_eq!(some.typed(), "lose the data of web");
+    assert_eq!(some.needs().typed, "lose the data of web");
     let none = planned(&inventory, "oc delete pvc --all -n other");
     assert!(matches!(none, Err(Refusal::Unseen(_))), "{none:?}");
 }
@@ -89,7 +90,7 @@ fn deleting_an_application_deletes_its_resources_only_if_it_cascades() {
         app["metadata"]["finalizers"] = finalizers;
         let mut items = vec![app.clone()];
         items.extend(claim("data"));
-        planned(&cluster(items), line).unwrap().typed()
+        planned(&cluster(items), line).unwrap().needs().typed
     };
     let lost = "lose the data of all";
     let cascades = json!(["resources-finalizer.argocd.argoproj.io"]);
@@ -121,16 +122,19 @@ fn removing_the_last_pod_of_a_terminating_pvc_loses_its_data() {
     let (pod, node) = (("Pod", "db", "pg-0"), ("Node", "", "n1"));
     let set = ("StatefulSet", "db", "pg");
     for (action, (kind, namespace, name), is_last_of_two) in [
-        (Action::DeletePod, pod, false),
-        (Action::Evict, pod, false),
-        (Action::Drain, node, false),
-        (Action::Restart, set, true),
-        (Action::Scale(0), set, true),
+        (Operation::Pod(PodOperation::Delete), pod, false),
+        (Operation::Pod(PodOperation::Evict), pod, false),
+        (Operation::Node(NodeOperation::Drain), node, false),
+        (Operation::Workload(WorkloadOperation::Restart), set, true),
+        (Operation::Workload(WorkloadOperation::Scale(0)), set, true),
     ] {
         let objects = [ObjectRef::new(kind, namespace, name)];
         let plan = super::planned(&one_pod, action, &objects);
         assert!(has_impact(&plan, expected), "{action:?}: {plan:?}");
-        assert!(plan.typed().starts_with("lose the data of"), "{action:?}");
+        assert!(
+            plan.needs().typed.starts_with("lose the data of"),
+            "{action:?}"
+        );
         let plan = super::planned(&two_pods, action, &objects);
         assert_eq!(
             has_impact(&plan, expected),
@@ -146,13 +150,16 @@ fn a_drain_that_kubectl_would_refuse_is_planned_as_a_cordon() {
     pod["metadata"]["ownerReferences"][0]["kind"] = json!("DaemonSet");
     let inventory = cluster(vec![pod, object("v1", "Node", ("", "n1"), json!({}))]);
     let plan = planned(&inventory, "kubectl drain n1").unwrap();
-    assert_eq!((plan.verb, &*plan.typed()), (Action::Cordon, "n1"));
+    assert_eq!(
+        (plan.operation, &*plan.needs().typed),
+        (Operation::Node(NodeOperation::Cordon), "n1")
+    );
     assert!(has_impact(
         &plan,
         "--ignore-daemonsets is missing for 1 pod of DaemonSets"
     ));
     let plan = planned(&inventory, "kubectl drain n1 --ignore-daemonsets").unwrap();
-    assert_eq!(plan.verb, Action::Drain);
+    assert_eq!(plan.operation, Operation::Node(NodeOperation::Drain));
     assert!(has_impact(&plan, "until it is uncordoned"), "{plan:?}");
 }
 
@@ -164,11 +171,14 @@ fn deleting_managed_pods_needs_their_count_and_unmanaged_pods_also_a_name() {
     ];
     let both = "oc delete pod pg-0 pg-1 -n db";
     let plan = planned(&cluster(items.clone()), both).unwrap();
-    assert_eq!((plan.tier, &*plan.typed()), (Tier::Disrupt, "2 pods"));
+    assert_eq!((plan.tier, &*plan.needs().typed), (Tier::Disrupt, "2 pods"));
     // This pod has no controller, so it will not be recreated.
     items[1]["metadata"]["ownerReferences"] = json!([]);
     let plan = planned(&cluster(items), both).unwrap();
-    assert_eq!((plan.tier, &*plan.typed()), (Tier::Catastrophe, "pg-0 2"));
+    assert_eq!(
+        (plan.tier, &*plan.needs().typed),
+        (Tier::Catastrophe, "pg-0 2")
+    );
 }
 
 #[test]
@@ -201,25 +211,29 @@ fn a_guest_is_found_by_its_id_and_destroying_it_is_refused() {
     let mut inventory = Inventory::new();
     inventory.proxmox = Arc::new(BTreeMap::from([("pve".into(), Arc::new(state))]));
     for (line, action, tier) in [
-        ("pct stop 211", Action::Stop, Tier::Destroy),
+        (
+            "pct stop 211",
+            Operation::Guest(GuestOperation::Stop),
+            Tier::Destroy,
+        ),
         (
             "ssh root@pve pct reboot 211",
-            Action::RestartMachine,
+            Operation::Guest(GuestOperation::Reboot),
             Tier::Disrupt,
         ),
         (
             "pct rollback 211 old",
-            Action::RestoreSnapshot(0),
+            Operation::Guest(GuestOperation::Rollback(0)),
             Tier::Catastrophe,
         ),
         (
             "pvesh create /nodes/pve/lxc/211/status/stop",
-            Action::Stop,
+            Operation::Guest(GuestOperation::Stop),
             Tier::Destroy,
         ),
     ] {
         let plan = planned(&inventory, line).unwrap();
-        assert_eq!((plan.verb, plan.tier), (action, tier), "{line}");
+        assert_eq!((plan.operation, plan.tier), (action, tier), "{line}");
         assert!(
             losses(&plan).len() < 2 && has_impact(&plan, "211 dns"),
             "{line}"

@@ -2,14 +2,6 @@
 
 use std::{path::Path, process::Command};
 
-use redbutton::{
-    domain::Time,
-    journal::Registry,
-    redbutton::{
-        Glass,
-        command::{clear, judge_line},
-    },
-};
 use serde_json::{Value, json};
 
 pub const NOW: &str = "2026-11-20T12:00:00Z";
@@ -157,20 +149,6 @@ fn a_deletion_that_cannot_be_planned_needs_the_override_if_it_may_reach_a_pvc() 
             "{command}"
         );
     }
-}
-
-#[test]
-fn the_override_of_a_command_without_a_plan_is_typed_and_journalled() {
-    let judgement = judge_line("helm uninstall plex", &Registry::default());
-    let mut glass = Glass::default();
-    glass.smash("lab", "a test", Time::MAX).unwrap();
-    let confirm = |typed| clear(&judgement, &glass, "lab", typed, Time::UNIX_EPOCH);
-    assert!(confirm("uninstall").is_err());
-    let cleared = confirm("delete without a backup").unwrap();
-    assert_eq!(
-        cleared.intent("me", "1", Time::UNIX_EPOCH).overridden,
-        "delete without a backup"
-    );
 }
 
 #[test]

@@ -27,7 +27,14 @@ use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use redbutton::{
     domain::{ObjectRef, Profile, Time},
     inventory::Inventory,
-    redbutton::{Action, DataAtRisk, Glass, ImpactLevel, Plan, SyncOptions, plan},
+    redbutton::{
+        DataAtRisk, Glass, ImpactLevel, OperationPlan, SyncOptions,
+        operation::{
+            AppOperation, NodeOperation, ObjectOperation, Operation, StorageOperation, VmOperation,
+            WorkloadOperation,
+        },
+        plan_operation,
+    },
     sources::dump,
     tui::{Effect, Msg, update},
 };
@@ -71,12 +78,12 @@ fn claim(name: &str) -> [Value; 2] {
     ]
 }
 
-fn planned(inventory: &Inventory, action: Action, objects: &[ObjectRef]) -> Plan {
-    plan(inventory, &Profile::default(), action, objects, Time::now()).unwrap()
+fn planned(inventory: &Inventory, action: Operation, objects: &[ObjectRef]) -> OperationPlan {
+    plan_operation(inventory, &Profile::default(), action, objects, Time::now()).unwrap()
 }
 
 /// Returns the impact lines that report a loss.
-fn losses(plan: &Plan) -> Vec<&str> {
+fn losses(plan: &OperationPlan) -> Vec<&str> {
     let lost = plan
         .impact
         .iter()
@@ -84,7 +91,7 @@ fn losses(plan: &Plan) -> Vec<&str> {
     lost.map(|line| &*line.text).collect()
 }
 
-fn has_impact(plan: &Plan, text: &str) -> bool {
+fn has_impact(plan: &OperationPlan, text: &str) -> bool {
     plan.impact.iter().any(|line| line.text.contains(text))
 }
 
@@ -97,7 +104,7 @@ fn a_terminating_pvc_does_not_hide_the_impact_on_other_pvcs() {
     let inventory = cluster(items);
     let typed = |line: &str| commands::planned(&inventory, line);
     let plan = typed("oc delete pvc stuck important nobody -n db").unwrap();
-    assert_eq!(plan.typed(), "lose the data of important");
+    assert_eq!(plan.needs().typed, "lose the data of important");
     assert!(has_impact(
         &plan,
         "the deletion of PersistentVolumeClaim db/stuck was requested"
@@ -111,9 +118,9 @@ fn a_terminating_pvc_does_not_hide_the_impact_on_other_pvcs() {
 
 #[test]
 fn only_scheduled_pods_block_the_deletion_of_a_pvc() {
-    let plan_for = |action: Action, node: Value, deletion_timestamp: Value| {
+    let plan_for = |action: Operation, node: Value, deletion_timestamp: Value| {
         let [mut claim, volume] = claim("data");
-        if action != Action::DeleteClaim {
+        if action != Operation::Storage(StorageOperation::DeletePvc) {
             claim["metadata"]["deletionTimestamp"] = json!("2026-01-01T00:00:00Z");
             claim["metadata"]["finalizers"] = json!(["kubernetes.io/pvc-protection"]);
         }
@@ -123,15 +130,23 @@ fn only_scheduled_pods_block_the_deletion_of_a_pvc() {
         let claim_of_db = ObjectRef::new("PersistentVolumeClaim", "db", "data");
         planned(&cluster(vec![claim, volume, pod]), action, &[claim_of_db])
     };
-    let placed = plan_for(Action::DeleteClaim, json!("w1"), Value::Null);
+    let placed = plan_for(
+        Operation::Storage(StorageOperation::DeletePvc),
+        json!("w1"),
+        Value::Null,
+    );
     assert!(has_impact(&placed, "in use by 1 pod") && has_impact(&placed, "stays Terminating"));
-    let waiting = plan_for(Action::DeleteClaim, Value::Null, Value::Null);
+    let waiting = plan_for(
+        Operation::Storage(StorageOperation::DeletePvc),
+        Value::Null,
+        Value::Null,
+    );
     assert!(
         has_impact(&waiting, "1 pod cannot start without it")
             && !has_impact(&waiting, "Terminating")
     );
     let hanging = plan_for(
-        Action::RemoveFinalizers(None),
+        Operation::Object(ObjectOperation::RemoveFinalizers(None)),
         json!("w1"),
         json!("2026-01-01T00:00:00Z"),
     );
@@ -154,7 +169,11 @@ fn scaling_down_a_stateful_set_that_deletes_its_pvcs_loses_their_data() {
             items.extend(claim(&format!("data-pg-{nth}")));
         }
         let sets = [ObjectRef::new("StatefulSet", "db", "pg")];
-        planned(&cluster(items), Action::Scale(1), &sets)
+        planned(
+            &cluster(items),
+            Operation::Workload(WorkloadOperation::Scale(1)),
+            &sets,
+        )
     };
     let plan = scaled("Delete");
     assert_eq!(plan.unsaved, DataAtRisk::Lost);
@@ -170,7 +189,7 @@ fn scaling_down_a_stateful_set_that_deletes_its_pvcs_loses_their_data() {
 }
 
 /// Returns a plan that prunes one resource of an application that deploys to `server`.
-fn pruned(server: &str, kind: &str, name: &str) -> Plan {
+fn pruned(server: &str, kind: &str, name: &str) -> OperationPlan {
     let vm = json!({"spec": {"dataVolumeTemplates": [{"metadata": {"name": "root"}}], "template": {"spec": {"volumes": [{"name": "root", "dataVolume": {"name": "root"}}]}}}});
     let app = json!({"spec": {"destination": {"server": server}}, "status": {"resources": [{"kind": kind, "namespace": "db", "name": name, "status": "OutOfSync", "requiresPruning": true}]}});
     let mut items = vec![
@@ -183,10 +202,10 @@ fn pruned(server: &str, kind: &str, name: &str) -> Plan {
         ),
     ];
     items.extend(claim("root"));
-    let sync = Action::Sync(SyncOptions {
+    let sync = Operation::App(AppOperation::Sync(SyncOptions {
         prune: true,
         ..SyncOptions::default()
-    });
+    }));
     let apps = [ObjectRef::new("Application", "argocd", "all")];
     planned(&cluster(items), sync, &apps)
 }
@@ -230,12 +249,22 @@ fn stopping_a_vm_loses_the_data_on_its_ephemeral_disks() {
         vm,
     )]);
     let vms = [ObjectRef::new("VirtualMachine", "vms", "router")];
-    for action in [Action::Stop, Action::RestartMachine] {
+    for action in [
+        Operation::Vm(VmOperation::Stop),
+        Operation::Vm(VmOperation::Restart),
+    ] {
         let plan = planned(&inventory, action, &vms);
         let lost = "data that the guest wrote to disks root, scratch is lost";
         assert!(has_impact(&plan, lost), "{plan:?}");
     }
-    assert_eq!(losses(&planned(&inventory, Action::Pause, &vms)), [""; 0]);
+    assert_eq!(
+        losses(&planned(
+            &inventory,
+            Operation::Vm(VmOperation::Pause),
+            &vms
+        )),
+        [""; 0]
+    );
 }
 
 #[test]
@@ -262,14 +291,22 @@ fn nodes_that_are_drained_together_cannot_take_each_others_pods() {
         pod("three", "n2", "1Gi"),
     ]);
     let node = |name: &str| ObjectRef::new("Node", "", name);
-    let alone = planned(&inventory, Action::Drain, &[node("n1")]);
+    let alone = planned(
+        &inventory,
+        Operation::Node(NodeOperation::Drain),
+        &[node("n1")],
+    );
     assert!(has_impact(&alone, "fits on n2"), "{alone:?}");
-    let both = planned(&inventory, Action::Drain, &[node("n1"), node("n2")]);
+    let both = planned(
+        &inventory,
+        Operation::Node(NodeOperation::Drain),
+        &[node("n1"), node("n2")],
+    );
     assert!(!has_impact(&both, "fit"), "{both:?}");
     assert!(has_impact(&both, "cannot be scheduled"), "{both:?}");
     let evicted_counts: Vec<usize> = both.evicted.iter().map(Vec::len).collect();
     assert_eq!(evicted_counts, [1, 2]);
-    assert_eq!(both.typed(), "n1 3");
+    assert_eq!(both.needs().typed, "n1 3");
     // A third node has room for either pod, but not for both.
     let inventory = cluster(vec![
         node_object("n1"),
@@ -278,7 +315,11 @@ fn nodes_that_are_drained_together_cannot_take_each_others_pods() {
         pod("one", "n1", "6Gi"),
         pod("two", "n2", "6Gi"),
     ]);
-    let both = planned(&inventory, Action::Drain, &[node("n1"), node("n2")]);
+    let both = planned(
+        &inventory,
+        Operation::Node(NodeOperation::Drain),
+        &[node("n1"), node("n2")],
+    );
     assert!(has_impact(&both, "tight"), "{both:?}");
     assert_eq!(losses(&both).len(), 1, "{both:?}");
 }

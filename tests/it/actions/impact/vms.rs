@@ -5,7 +5,11 @@ use std::process::Command;
 use redbutton::{
     domain::{ObjectRef, Profile, Time},
     inventory::Inventory,
-    redbutton::{Action, ImpactLevel, Plan, plan},
+    redbutton::{
+        ImpactLevel, OperationPlan,
+        operation::{NodeOperation, ObjectOperation, Operation, PodOperation, VmOperation},
+        plan_operation,
+    },
 };
 use serde_json::{Value, json};
 
@@ -14,7 +18,7 @@ use super::{cluster, explain::Objects, has_impact, losses, object, planned};
 const API: &str = "kubevirt.io/v1";
 const VM: &str = "VirtualMachine";
 const VMI: &str = "VirtualMachineInstance";
-const DELETE: Action = Action::Delete { alone: false };
+const DELETE: Operation = Operation::Object(ObjectOperation::Delete { alone: false });
 
 fn nodes() -> Vec<Value> {
     let status = json!({"status": {"allocatable": {"cpu": "16", "memory": "32Gi", "pods": "50"}, "conditions": [{"type": "Ready", "status": "True"}]}});
@@ -81,16 +85,18 @@ fn items(guests: impl IntoIterator<Item = Guest>) -> Vec<Value> {
 }
 
 /// Plans an action on the VM `a`, its VMI or its pod.
-fn on_a(inventory: &Inventory, action: Action) -> Plan {
+fn on_a(inventory: &Inventory, action: Operation) -> OperationPlan {
     let target = match action {
-        Action::Evict | Action::DeletePod => ObjectRef::new("Pod", "lab", "launcher-a"),
+        Operation::Pod(PodOperation::Evict) | Operation::Pod(PodOperation::Delete) => {
+            ObjectRef::new("Pod", "lab", "launcher-a")
+        }
         DELETE => ObjectRef::new(VMI, "lab", "a"),
         _ => ObjectRef::new(VM, "lab", "a"),
     };
     planned(inventory, action, &[target])
 }
 
-fn plan_for(guest: Guest, action: Action) -> Plan {
+fn plan_for(guest: Guest, action: Operation) -> OperationPlan {
     on_a(&cluster(items([guest])), action)
 }
 
@@ -121,7 +127,7 @@ fn the_eviction_strategy_decides_whether_an_evicted_vm_is_shut_down() {
     ] {
         let guest = Guest::new("a", "Always", eviction);
         let guest = if can_migrate { guest } else { guest.pinned() };
-        let plan = plan_for(guest, Action::Evict);
+        let plan = plan_for(guest, Operation::Pod(PodOperation::Evict));
         assert!(has_impact(&plan, &format!("the VM {fate}")), "{plan:?}");
         assert_eq!(losses(&plan).is_empty(), fate != "is shut down", "{plan:?}");
         assert_eq!(has_impact(&plan, "fits on n2"), fate == "migrates");
@@ -140,7 +146,7 @@ fn a_vmi_without_an_eviction_strategy_has_that_of_the_cluster() {
             let spec = json!({"spec": {"configuration": configuration}});
             object(API, "KubeVirt", ("kubevirt", "kubevirt"), spec)
         }));
-        let plan = on_a(&cluster(items), Action::Evict);
+        let plan = on_a(&cluster(items), Operation::Pod(PodOperation::Evict));
         assert!(has_impact(&plan, &format!("the VM {fate}")), "{plan:?}");
     }
 }
@@ -155,8 +161,8 @@ fn the_run_strategy_decides_whether_a_vm_boots_again() {
     ] {
         let inventory = cluster(items([Guest::new("a", run, "None")]));
         for (action, after) in [
-            (Action::Evict, without_pod),
-            (Action::DeletePod, without_pod),
+            (Operation::Pod(PodOperation::Evict), without_pod),
+            (Operation::Pod(PodOperation::Delete), without_pod),
             (DELETE, without_vmi),
         ] {
             let plan = on_a(&inventory, action);
@@ -168,7 +174,10 @@ fn the_run_strategy_decides_whether_a_vm_boots_again() {
         }
     }
     let unread = Guest::new("a", "Always", "None").with(|guest| guest.vm = Value::Null);
-    assert!(has_impact(&plan_for(unread, Action::Evict), "was not read"));
+    assert!(has_impact(
+        &plan_for(unread, Operation::Pod(PodOperation::Evict)),
+        "was not read"
+    ));
 }
 
 #[test]
@@ -180,7 +189,7 @@ fn a_pod_in_which_no_guest_runs_does_not_shut_one_down() {
         (ended, "no guest runs in it"),
         (target, "keeps running on n1"),
     ] {
-        let plan = plan_for(guest, Action::DeletePod);
+        let plan = plan_for(guest, Operation::Pod(PodOperation::Delete));
         assert!(has_impact(&plan, text), "{plan:?}");
         assert!(losses(&plan).is_empty() && !has_impact(&plan, "migrated"));
     }
@@ -196,9 +205,13 @@ fn crowded_node() -> Vec<Value> {
     ])
 }
 
-fn drain(items: Vec<Value>) -> Plan {
+fn drain(items: Vec<Value>) -> OperationPlan {
     let node = ObjectRef::new("Node", "", "n1");
-    planned(&cluster(items), Action::Drain, &[node])
+    planned(
+        &cluster(items),
+        Operation::Node(NodeOperation::Drain),
+        &[node],
+    )
 }
 
 #[test]
@@ -212,7 +225,7 @@ fn a_drain_names_each_vm_once_and_its_blockers_first() {
     assert!(off.contains("stays off") && !off.contains("fits"), "{off}");
     assert!(has_impact(&plan, "VM lab/a migrates, and fits on n2"));
     assert!(!has_impact(&plan, "lab/ended") && !has_impact(&plan, "cannot be scheduled"));
-    assert_eq!(plan.fates[0].name, "lab/launcher-stuck");
+    assert_eq!(plan.affected[0].name, "lab/launcher-stuck");
 }
 
 #[test]
@@ -261,19 +274,19 @@ fn crash_loop() -> Guest {
 #[test]
 fn a_vm_offers_what_kubevirt_accepts() {
     let all = [
-        (Action::Start, "start"),
-        (Action::Stop, "stop"),
-        (Action::RestartMachine, "restart"),
-        (Action::Pause, "pause"),
-        (Action::Unpause, "unpause"),
-        (Action::Migrate, "migrate"),
+        (Operation::Vm(VmOperation::Start), "start"),
+        (Operation::Vm(VmOperation::Stop), "stop"),
+        (Operation::Vm(VmOperation::Restart), "restart"),
+        (Operation::Vm(VmOperation::Pause), "pause"),
+        (Operation::Vm(VmOperation::Unpause), "unpause"),
+        (Operation::Vm(VmOperation::Migrate), "migrate"),
     ];
     let offered = |items: Vec<Value>| {
         let (inventory, vm) = (cluster(items), [ObjectRef::new(VM, "lab", "a")]);
         let profile = Profile::default();
-        let accepted = all
-            .iter()
-            .filter(|(action, _)| plan(&inventory, &profile, *action, &vm, Time::now()).is_ok());
+        let accepted = all.iter().filter(|(action, _)| {
+            plan_operation(&inventory, &profile, *action, &vm, Time::now()).is_ok()
+        });
         let names: Vec<&str> = accepted.map(|(_, name)| *name).collect();
         names.join(" ")
     };
@@ -318,21 +331,28 @@ fn a_vm_offers_what_kubevirt_accepts() {
 
 #[test]
 fn a_start_or_stop_says_how_the_run_strategy_changes() {
-    let line = |guest: Guest, action: Action| {
+    let line = |guest: Guest, action: Operation| {
         let mut lines = plan_for(guest, action).impact.into_iter();
         lines.find(|line| line.text.contains("runStrategy"))
     };
     let vm = |run: &str| Guest::new("a", run, "None");
-    let once = line(vm("Once"), Action::Stop).unwrap();
+    let once = line(vm("Once"), Operation::Vm(VmOperation::Stop)).unwrap();
     assert!(once.text.contains("from Once to Halted. Once is lost"));
     assert_eq!(once.weight, ImpactLevel::Caution);
-    let always = line(vm("Always"), Action::Stop).unwrap();
+    let always = line(vm("Always"), Operation::Vm(VmOperation::Stop)).unwrap();
     assert!(always.text.ends_with("from Always to Halted"));
-    let halted = line(vm("Halted").at("Stopped", ""), Action::Start).unwrap();
+    let halted = line(
+        vm("Halted").at("Stopped", ""),
+        Operation::Vm(VmOperation::Start),
+    )
+    .unwrap();
     assert!(halted.text.contains("from Halted to Always"));
-    assert_eq!(line(vm("Manual"), Action::Stop), None);
-    assert_eq!(line(vm("RerunOnFailure"), Action::Stop), None);
-    let halt = plan_for(crash_loop(), Action::Stop);
+    assert_eq!(line(vm("Manual"), Operation::Vm(VmOperation::Stop)), None);
+    assert_eq!(
+        line(vm("RerunOnFailure"), Operation::Vm(VmOperation::Stop)),
+        None
+    );
+    let halt = plan_for(crash_loop(), Operation::Vm(VmOperation::Stop));
     assert!(has_impact(&halt, "from RerunOnFailure to Halted"));
     assert!(halt.commands[0].starts_with("kubectl patch vm a -n lab"));
 }
@@ -342,7 +362,7 @@ fn a_boot_names_pending_changes_and_a_lack_of_room() {
     let start = |domain: Value| {
         let guest = Guest::new("a", "Halted", "None").at("Stopped", "");
         let guest = guest.with(|guest| guest.vm["spec"]["template"]["spec"]["domain"] = domain);
-        plan_for(guest, Action::Start)
+        plan_for(guest, Operation::Vm(VmOperation::Start))
     };
     let large = start(json!({"memory": {"guest": "96Gi"}}));
     assert!(has_impact(&large, "fits on no node") && has_impact(&large, "not enough memory"));
@@ -360,11 +380,11 @@ fn a_boot_names_pending_changes_and_a_lack_of_room() {
         guest.vm["status"]["conditions"] = json!([{"type": "RestartRequired", "status": "True"}]);
     });
     assert!(has_impact(
-        &plan_for(changed, Action::RestartMachine),
+        &plan_for(changed, Operation::Vm(VmOperation::Restart)),
         pending
     ));
     assert!(!has_impact(
-        &plan_for(running(), Action::RestartMachine),
+        &plan_for(running(), Operation::Vm(VmOperation::Restart)),
         pending
     ));
 }

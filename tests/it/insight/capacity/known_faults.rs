@@ -4,7 +4,10 @@
 use std::path::{Path, PathBuf};
 
 use redbutton::{
-    redbutton::{Action, ImpactLevel},
+    redbutton::{
+        ImpactLevel,
+        operation::{NodeOperation, Operation, PodOperation, VmOperation},
+    },
     sources::dump,
 };
 use serde_json::json;
@@ -56,7 +59,12 @@ fn the_important_pod_preempts_and_its_victim_is_left_pending() {
     assert!(capacity(&folder, &["--lose", "a"]).1.contains(sentence));
     let inventory = dump::read(&folder).unwrap().inventory;
     assert_impact(
-        &impact(&inventory, Action::Drain, "Node", &["a"]),
+        &impact(
+            &inventory,
+            Operation::Node(NodeOperation::Drain),
+            "Node",
+            &["a"],
+        ),
         ImpactLevel::Loss,
         sentence,
     );
@@ -66,17 +74,27 @@ fn the_important_pod_preempts_and_its_victim_is_left_pending() {
 fn a_host_model_vm_cannot_migrate_to_an_older_cpu() {
     let inventory = dump::read(&input("kubevirt-host-model")).unwrap().inventory;
     let label = "cpu-model-migration.node.kubevirt.io/Cascadelake-Server";
-    let drain = impact(&inventory, Action::Drain, "Node", &["a"]);
+    let drain = impact(
+        &inventory,
+        Operation::Node(NodeOperation::Drain),
+        "Node",
+        &["a"],
+    );
     assert_impact(
         &drain,
         ImpactLevel::Loss,
         &format!("the drain hangs: host-model CPU needs the node label {label}"),
     );
-    let migrate = impact(&inventory, Action::Migrate, "VirtualMachine", &["media/db"]);
+    let migrate = impact(
+        &inventory,
+        Operation::Vm(VmOperation::Migrate),
+        "VirtualMachine",
+        &["media/db"],
+    );
     assert_impact(&migrate, ImpactLevel::Caution, label);
     let evict = impact(
         &inventory,
-        Action::Evict,
+        Operation::Pod(PodOperation::Evict),
         "Pod",
         &["media/virt-launcher-db-x"],
     );

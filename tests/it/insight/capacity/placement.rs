@@ -5,7 +5,11 @@ use std::{path::Path, process::Command};
 use redbutton::{
     domain::{ObjectRef, Profile, Time},
     inventory::Inventory,
-    redbutton::{Action, ImpactLevel, ImpactLine, plan},
+    redbutton::{
+        ImpactLevel, ImpactLine,
+        operation::{NodeOperation, Operation, PodOperation, WorkloadOperation},
+        plan_operation,
+    },
     sources::dump,
 };
 use serde_json::{Value, json};
@@ -46,7 +50,7 @@ pub fn capacity_json(folder: &Path, arguments: &[&str]) -> (i32, Value) {
 /// The impact lines of an action on objects named `NAME` or `NAMESPACE/NAME`.
 pub fn impact(
     inventory: &Inventory,
-    action: Action,
+    action: Operation,
     kind: &str,
     names: &[&str],
 ) -> Vec<ImpactLine> {
@@ -55,7 +59,7 @@ pub fn impact(
         ObjectRef::new(kind, namespace, name)
     });
     let objects: Vec<_> = objects.collect();
-    plan(
+    plan_operation(
         inventory,
         &Profile::default(),
         action,
@@ -279,7 +283,12 @@ fn a_placement_that_depends_on_the_order_is_tight() {
         "{text}"
     );
     assert_impact(
-        &impact(&cluster(items), Action::Drain, "Node", &["n1"]),
+        &impact(
+            &cluster(items),
+            Operation::Node(NodeOperation::Drain),
+            "Node",
+            &["n1"],
+        ),
         ImpactLevel::Caution,
         "tight",
     );
@@ -397,7 +406,12 @@ fn a_placement_that_cannot_be_checked_is_unknown() {
             "{screen}"
         );
         assert_impact(
-            &impact(&cluster(items), Action::Drain, "Node", &["n1"]),
+            &impact(
+                &cluster(items),
+                Operation::Node(NodeOperation::Drain),
+                "Node",
+                &["n1"],
+            ),
             ImpactLevel::Unknown,
             "(a/p)",
         );
@@ -425,7 +439,12 @@ fn the_scale_dialog_places_each_new_replica() {
     let scale = |memory, spec: Value, replicas| {
         let spec = with(pod("", "", memory, spec), "spec.nodeName", Value::Null)["spec"].take();
         let inventory = cluster(nodes_and(3, [workload("Deployment", spec), other_pod()]));
-        impact(&inventory, Action::Scale(replicas), "Deployment", &["a/a"])
+        impact(
+            &inventory,
+            Operation::Workload(WorkloadOperation::Scale(replicas)),
+            "Deployment",
+            &["a/a"],
+        )
     };
     assert_impact(
         &scale("6Gi", json!({}), 3),
@@ -459,7 +478,14 @@ fn the_scale_dialog_places_each_new_replica() {
 #[test]
 fn the_evict_dialog_warns_if_the_replacement_gets_no_node() {
     let cordoned = with(node("n1"), "spec.unschedulable", json!(true));
-    let evict = |items| impact(&cluster(items), Action::Evict, "Pod", &["a/p"]);
+    let evict = |items| {
+        impact(
+            &cluster(items),
+            Operation::Pod(PodOperation::Evict),
+            "Pod",
+            &["a/p"],
+        )
+    };
     let lines = evict(vec![
         cordoned,
         node("n2"),
