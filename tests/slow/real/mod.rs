@@ -35,10 +35,16 @@ mod shared_files;
 
 use std::process::Output;
 
-use actions::{plan, target};
+use actions::{KubeUser, bare_plan, target};
 use cluster::{Cluster, assets};
 use jiff::{Span, Timestamp};
-use redbutton::redbutton::{Action, DryRun, KubeWriter, Outcome, Plan};
+use redbutton::redbutton::{
+    DryRun, Outcome,
+    operation::{
+        NodeOperation, ObjectOperation, Operation, PodOperation, StorageOperation,
+        WorkloadOperation,
+    },
+};
 use serde_json::{Value, json};
 
 async fn redbutton(cluster: &Cluster, user: &str, arguments: &[&str]) -> Output {
@@ -194,14 +200,8 @@ async fn check_cli_output_for_each_user(cluster: &Cluster) {
     assert!(text(&bad).contains("Unauthorized"), "{}", text(&bad));
 }
 
-async fn confirm_and_execute(cluster: &Cluster, writer: &KubeWriter, plan: Plan) -> Outcome {
-    actions::confirm_and_execute(cluster.folder.path(), writer, plan).await
-}
-
 async fn check_pod_deletion_and_eviction(cluster: &Cluster) {
-    let writer = KubeWriter::connect(&cluster.settings("admin"))
-        .await
-        .unwrap();
+    let admin = KubeUser::connect(cluster.folder.path(), "admin").await;
     let path = "/api/v1/namespaces/media/pods/precious";
     let created = pod(cluster, "media", "precious").await;
     let get = async || {
@@ -210,8 +210,11 @@ async fn check_pod_deletion_and_eviction(cluster: &Cluster) {
             .await
     };
 
-    let delete = plan(Action::DeletePod, target(&created, "Pod"));
-    assert_eq!(writer.dry_run(&delete).await, DryRun::Passed);
+    let delete = bare_plan(
+        Operation::Pod(PodOperation::Delete),
+        target(&created, "Pod"),
+    );
+    assert_eq!(admin.dry_run(&delete).await, DryRun::Passed);
     assert_eq!(
         get().await.unwrap()["metadata"],
         created["metadata"],
@@ -220,7 +223,9 @@ async fn check_pod_deletion_and_eviction(cluster: &Cluster) {
 
     let mut stale = target(&created, "Pod");
     stale.uid = "00000000-0000-4000-8000-000000000000".into();
-    let outcome = confirm_and_execute(cluster, &writer, plan(Action::DeletePod, stale)).await;
+    let outcome = admin
+        .execute(bare_plan(Operation::Pod(PodOperation::Delete), stale))
+        .await;
     assert!(
         matches!(&outcome, Outcome::Failed(reason) if reason.contains("409") && reason.contains("UID")),
         "{outcome:?}"
@@ -244,32 +249,30 @@ async fn check_pod_deletion_and_eviction(cluster: &Cluster) {
         .await
         .unwrap();
     let running = get().await.unwrap();
-    let outcome = confirm_and_execute(
-        cluster,
-        &writer,
-        plan(Action::Evict, target(&running, "Pod")),
-    )
-    .await;
+    let outcome = admin
+        .execute(bare_plan(
+            Operation::Pod(PodOperation::Evict),
+            target(&running, "Pod"),
+        ))
+        .await;
     assert!(
         matches!(&outcome, Outcome::Failed(reason) if reason.contains("disruption budget")),
         "{outcome:?}"
     );
     assert!(get().await.is_ok(), "the PDB should block the eviction");
 
-    let outcome = confirm_and_execute(
-        cluster,
-        &writer,
-        plan(Action::DeletePod, target(&running, "Pod")),
-    )
-    .await;
+    let outcome = admin
+        .execute(bare_plan(
+            Operation::Pod(PodOperation::Delete),
+            target(&running, "Pod"),
+        ))
+        .await;
     assert!(matches!(outcome, Outcome::Done(_)), "{outcome:?}");
 }
 
 /// Each kind of request expresses dry runs and preconditions differently.
 async fn check_dry_runs_and_failed_preconditions_change_nothing(cluster: &Cluster) {
-    let writer = KubeWriter::connect(&cluster.settings("admin"))
-        .await
-        .unwrap();
+    let admin = KubeUser::connect(cluster.folder.path(), "admin").await;
     let request = async |method, path| {
         cluster
             .request(method, path, "application/json", &Value::Null)
@@ -286,27 +289,41 @@ async fn check_dry_runs_and_failed_preconditions_change_nothing(cluster: &Cluste
     let claim = "/api/v1/namespaces/media/persistentvolumeclaims/library";
     let pod = "/api/v1/namespaces/media/pods/media-app";
     for (action, path, by_version) in [
-        (Action::Restart, web, true),
-        (Action::Scale(3), web, true),
-        (Action::RemoveFinalizers(Some(0)), web, true),
-        (Action::RemoveFinalizers(None), web, true),
-        (Action::DeleteClaim, claim, true),
-        (Action::Evict, pod, false),
-        (Action::Cordon, "/api/v1/nodes/blade-1", false),
+        (Operation::Workload(WorkloadOperation::Restart), web, true),
+        (Operation::Workload(WorkloadOperation::Scale(3)), web, true),
+        (
+            Operation::Object(ObjectOperation::RemoveFinalizers(Some(0))),
+            web,
+            true,
+        ),
+        (
+            Operation::Object(ObjectOperation::RemoveFinalizers(None)),
+            web,
+            true,
+        ),
+        (Operation::Storage(StorageOperation::DeletePvc), claim, true),
+        (Operation::Pod(PodOperation::Evict), pod, false),
+        (
+            Operation::Node(NodeOperation::Cordon),
+            "/api/v1/nodes/blade-1",
+            false,
+        ),
     ] {
-        let before = request("GET", path).await;
-        let mut shown = target(&before, before["kind"].as_str().unwrap());
-        assert_eq!(
-            writer.dry_run(&plan(action, shown.clone())).await,
-            DryRun::Passed,
-            "{action:?}"
-        );
+        let mut before = request("GET", path).await;
+        let shown = target(&before, before["kind"].as_str().unwrap());
+        let mut planned = admin.plan(action, shown).await;
+        assert_eq!(admin.dry_run(&planned).await, DryRun::Passed, "{action:?}");
+        assert_eq!(request("GET", path).await, before, "{action:?}");
         if by_version {
-            shown.version = "1".into();
+            let labels = json!({"edited": before["metadata"]["resourceVersion"]});
+            let patch = json!({"metadata": {"labels": labels}});
+            let edit = cluster.request("PATCH", path, "application/merge-patch+json", &patch);
+            edit.await.unwrap();
+            before = request("GET", path).await;
         } else {
-            shown.uid = "00000000-0000-4000-8000-000000000000".into();
+            planned.targets[0].uid = "00000000-0000-4000-8000-000000000000".into();
         }
-        let outcome = confirm_and_execute(cluster, &writer, plan(action, shown)).await;
+        let outcome = admin.execute(planned).await;
         assert!(
             matches!(outcome, Outcome::Failed(_)),
             "{action:?}: {outcome:?}"
@@ -314,12 +331,12 @@ async fn check_dry_runs_and_failed_preconditions_change_nothing(cluster: &Cluste
         assert_eq!(request("GET", path).await, before, "{action:?}");
     }
     let terminating = target(&request("DELETE", web).await, "Deployment");
-    confirm_and_execute(
-        cluster,
-        &writer,
-        plan(Action::RemoveFinalizers(Some(0)), terminating),
-    )
-    .await;
+    admin
+        .execute(bare_plan(
+            Operation::Object(ObjectOperation::RemoveFinalizers(Some(0))),
+            terminating,
+        ))
+        .await;
     assert_eq!(
         request("GET", web).await["metadata"]["finalizers"],
         json!(["a.example/second"])

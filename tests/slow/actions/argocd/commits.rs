@@ -3,7 +3,7 @@
 
 use redbutton::{
     domain::{Profile, Time},
-    redbutton::{Action, DryRun, ImpactLevel, Outcome, Plan},
+    redbutton::{DryRun, ImpactLevel, OperationPlan, Outcome, operation::Operation},
 };
 use serde_json::json;
 
@@ -22,12 +22,12 @@ async fn without_webhook() -> ArgoFixture {
 }
 
 /// Returns the revised plan that replaces one that the preflight refused as outdated.
-async fn revised(bench: &ArgoFixture, action: Action) -> Plan {
+async fn revised(bench: &ArgoFixture, action: Operation) -> OperationPlan {
     let outdated = bench.plan(action, "nautobot").unwrap();
-    let (outdated, result) = bench.writer.preflight(outdated).await;
+    let (outdated, result) = bench.preflight(outdated).await;
     assert!(matches!(result, DryRun::Refused(_)), "{result:?}");
     let plan = outdated.revised(&bench.inventory, &Profile::default(), Time::now());
-    let (plan, result) = bench.writer.preflight(plan.unwrap()).await;
+    let (plan, result) = bench.preflight(plan.unwrap()).await;
     assert_eq!(result, DryRun::Passed);
     plan
 }
@@ -46,8 +46,8 @@ async fn a_sync_prunes_what_was_shown_and_nothing_that_left_git_later() {
     assert_impact(&plan, ImpactLevel::Loss, "Deployment nautobot-worker");
     assert!(plan.commands[0].contains(" --prune --revision "));
     // The preflight runs again, as it does if the break-glass window has closed in the meantime.
-    let (again, _) = bench.writer.preflight(plan.clone()).await;
-    assert_eq!(again, plan);
+    let (again, _) = bench.preflight(plan.clone()).await;
+    assert_eq!(format!("{again:#?}"), format!("{plan:#?}"));
     bench.control("POST", DROP_PVC).await;
     let (outcome, _) = bench.confirm_and_execute(plan, DryRun::Passed).await;
     assert!(expect_done(&outcome).contains("1 pruned"), "{outcome:?}");
@@ -61,7 +61,7 @@ async fn a_manifest_that_recreates_a_pvc_needs_the_override() {
     bench.control("POST", options).await;
     let plan = revised(&bench, SYNC).await;
     assert_impact(&plan, ImpactLevel::Loss, "Force with Replace");
-    assert_eq!(plan.typed(), "lose the data of nautobot");
+    assert_eq!(plan.needs().typed, "lose the data of nautobot");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -73,7 +73,7 @@ async fn with_auto_sync_a_new_commit_is_found_without_a_refresh() {
         .wait_until("nautobot", |app| app.auto_sync.is_some())
         .await;
     let plan = bench.plan(PRUNE, "nautobot").unwrap();
-    let (plan, result) = bench.writer.preflight(plan).await;
+    let (plan, result) = bench.preflight(plan).await;
     assert_impact(&plan, ImpactLevel::Caution, "cannot be pinned");
     bench.control("POST", DROP_PVC).await;
     let (outcome, _) = bench.confirm_and_execute(plan, result).await;
@@ -89,7 +89,7 @@ async fn with_auto_sync_a_new_commit_is_found_without_a_refresh() {
 async fn a_change_of_any_part_of_the_spec_refuses_the_sync() {
     let bench = ArgoFixture::open().await;
     let plan = bench.plan(SYNC, "nautobot").unwrap();
-    let (plan, result) = bench.writer.preflight(plan).await;
+    let (plan, result) = bench.preflight(plan).await;
     let values = json!({"spec": {"source": {"helm": {"values": "persistence: false"}}}});
     bench.patch_app("nautobot", values).await;
     let (outcome, _) = bench.confirm_and_execute(plan, result).await;

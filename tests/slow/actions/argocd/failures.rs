@@ -5,14 +5,27 @@ use std::time::Duration;
 
 use redbutton::{
     domain::{SyncStatus, Time},
-    redbutton::{Action, ArgoWriter, DryRun, GateError, Glass, Outcome, Plan, Preflighted},
+    redbutton::{
+        ArgoWriter, DryRun, GateError, Glass, OperationPlan, Outcome,
+        operation::{AppOperation, Operation},
+    },
 };
 use serde_json::json;
 
-use super::{PRUNE, SYNC, argocd::settings, fixture::ArgoFixture};
+use super::{
+    PRUNE, SYNC,
+    actions::{answer, confirm},
+    argocd::settings,
+    fixture::ArgoFixture,
+};
 
 /// Every action that can run in the lab's initial state.
-const ALL: [Action; 4] = [SYNC, PRUNE, Action::Rollback(6), Action::AutoSync(true)];
+const ALL: [Operation; 4] = [
+    SYNC,
+    PRUNE,
+    Operation::App(AppOperation::Rollback(6)),
+    Operation::App(AppOperation::AutoSync(true)),
+];
 
 async fn drifted() -> ArgoFixture {
     let mut bench = ArgoFixture::open().await;
@@ -37,10 +50,15 @@ pub async fn snapshot(bench: &ArgoFixture) -> serde_json::Value {
 
 /// Asserts that both the preflight and the execution are refused with `expected`, and that nothing
 /// changes.
-async fn assert_refused(bench: &ArgoFixture, writer: &ArgoWriter, plan: &Plan, expected: &str) {
-    let name = format!("{:?}", plan.verb);
+async fn assert_refused(
+    bench: &ArgoFixture,
+    writer: &ArgoWriter,
+    plan: &OperationPlan,
+    expected: &str,
+) {
+    let name = format!("{:?}", plan.operation);
     let before = snapshot(bench).await;
-    let (_, dry_run) = writer.preflight(plan.clone()).await;
+    let (_, dry_run) = bench.preflight_with(writer, plan.clone()).await;
     assert!(
         matches!(&dry_run, DryRun::Refused(err) if err.contains(expected)),
         "{name}: {dry_run:?}"
@@ -50,26 +68,13 @@ async fn assert_refused(bench: &ArgoFixture, writer: &ArgoWriter, plan: &Plan, e
     glass
         .smash(&plan.context, "a test", now + Duration::from_secs(60))
         .unwrap();
-    let confirmation = Preflighted::new(plan.clone(), dry_run, now).confirm(
-        &glass,
-        &plan.typed(),
-        now + Duration::from_secs(20),
-    );
-    assert!(
-        matches!(
-            confirmation.map_err(|rejected| rejected.1),
-            Err(GateError::DryRun(_))
-        ),
-        "{name}"
-    );
+    let later = now + Duration::from_secs(20);
+    let confirmation = answer(plan.clone(), dry_run, &glass, now, later);
+    assert!(matches!(confirmation, Err(GateError::DryRun(_))), "{name}");
     // Execution must also refuse if the problem arose after the preflight.
-    let (outcome, _) = ArgoFixture::confirm_and_execute_with(
-        writer,
-        bench.folder.path(),
-        plan.clone(),
-        DryRun::None,
-    )
-    .await;
+    let (outcome, _) = bench
+        .execute(writer, confirm(plan.clone(), DryRun::None))
+        .await;
     assert!(
         matches!(&outcome, Outcome::Failed(err) if err.contains(expected)),
         "{name}: {outcome:?}"
@@ -92,7 +97,7 @@ async fn actions_are_refused_without_permission() {
 #[tokio::test(flavor = "multi_thread")]
 async fn actions_are_refused_if_the_application_changed_since_it_was_shown() {
     let bench = drifted().await;
-    let plans: Vec<Plan> = ALL
+    let plans: Vec<OperationPlan> = ALL
         .iter()
         .map(|action| bench.plan(*action, "nautobot").unwrap())
         .collect();
@@ -123,7 +128,7 @@ async fn actions_are_refused_if_the_application_was_recreated_or_deleted() {
         )
         .await;
     }
-    let plans: Vec<Plan> = ALL
+    let plans: Vec<OperationPlan> = ALL
         .iter()
         .map(|action| bench.plan(*action, "nautobot").unwrap())
         .collect();
@@ -141,10 +146,7 @@ async fn a_deny_sync_window_blocks_a_sync() {
         let plan = bench.plan(action, "nautobot").unwrap();
         assert_refused(&bench, &bench.writer, &plan, "blocked by").await;
     }
-    let (_, dry_run) = bench
-        .writer
-        .preflight(bench.plan(SYNC, "nautobot").unwrap())
-        .await;
+    let (_, dry_run) = bench.preflight(bench.plan(SYNC, "nautobot").unwrap()).await;
     assert!(
         matches!(&dry_run, DryRun::Refused(err) if err.contains("deny at 0 0 * * * for 24h")),
         "{dry_run:?}"
@@ -153,10 +155,7 @@ async fn a_deny_sync_window_blocks_a_sync() {
     bench
         .control("POST", "argocd/window/default?manual=true")
         .await;
-    let (plan, dry_run) = bench
-        .writer
-        .preflight(bench.plan(SYNC, "nautobot").unwrap())
-        .await;
+    let (plan, dry_run) = bench.preflight(bench.plan(SYNC, "nautobot").unwrap()).await;
     assert_eq!(dry_run, DryRun::Passed);
     let (outcome, _) = bench.confirm_and_execute(plan, dry_run).await;
     assert!(matches!(outcome, Outcome::Done(_)), "{outcome:?}");
@@ -177,14 +176,12 @@ async fn requests_to_a_hanging_server_time_out() {
         .with_timeout(timeout);
     for action in ALL {
         let plan = bench.plan(action, "nautobot").unwrap();
-        let (_, dry_run) = writer.preflight(plan.clone()).await;
+        let (_, dry_run) = bench.preflight_with(&writer, plan.clone()).await;
         assert!(
             matches!(&dry_run, DryRun::Unknown(err) if err.contains("within 0.3 s")),
             "{action:?}: {dry_run:?}"
         );
-        let (outcome, _) =
-            ArgoFixture::confirm_and_execute_with(&writer, bench.folder.path(), plan, DryRun::None)
-                .await;
+        let (outcome, _) = bench.execute(&writer, confirm(plan, DryRun::None)).await;
         assert!(
             matches!(&outcome, Outcome::Failed(err) if err.contains("nothing was done")),
             "{action:?}: {outcome:?}"
@@ -208,7 +205,7 @@ async fn each_failure_is_reported_with_the_server_message() {
             .control("POST", &format!("outage/{kind}?seconds=600&server=argocd"))
             .await;
         let plan = bench.plan(SYNC, "nautobot").unwrap();
-        let (_, dry_run) = bench.writer.preflight(plan.clone()).await;
+        let (_, dry_run) = bench.preflight(plan.clone()).await;
         assert!(dry_run.describe().contains(expected), "{kind}: {dry_run:?}");
         let (outcome, _) = bench.confirm_and_execute(plan, DryRun::None).await;
         assert!(
@@ -244,13 +241,9 @@ async fn unbroken_glass_or_an_expired_window_blocks_confirmation() {
     let bench = drifted().await;
     for action in ALL {
         let plan = bench.plan(action, "nautobot").unwrap();
-        let typed = plan.typed();
         let now = Time::now();
-        let confirm = |glass: &Glass, at: Time| {
-            Preflighted::new(plan.clone(), DryRun::Passed, now)
-                .confirm(glass, &typed, at)
-                .map_err(|rejected| rejected.1)
-        };
+        let confirm =
+            |glass: &Glass, at: Time| answer(plan.clone(), DryRun::Passed, glass, now, at);
         if action == SYNC {
             assert!(
                 confirm(&Glass::default(), now).is_ok(),

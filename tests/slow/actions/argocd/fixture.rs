@@ -9,11 +9,10 @@ use kube::config::{KubeConfigOptions, Kubeconfig};
 use redbutton::{
     domain::{App, AppResource, Key, ObjectRef, Profile, Time},
     inventory::{Inventory, Update},
-    journal::Journal,
     lab::{Options, Running},
     redbutton::{
-        Action, ArgoWriter, Confirmed, DryRun, Glass, ImpactLevel, Outcome, Plan, Preflighted,
-        Refusal, plan, plan_part,
+        ArgoWriter, Authorized, DryRun, ImpactLevel, OperationPlan, Outcome, Refusal, Writer,
+        operation::Operation, plan_change, plan_operation,
     },
     sources::argocd,
 };
@@ -21,7 +20,10 @@ use serde_json::Value;
 use tokio::{sync::mpsc, task::JoinHandle};
 
 use super::argocd::settings;
-use crate::common::scenario::start;
+use crate::{
+    common::scenario::start,
+    support::actions::{Operator, confirm},
+};
 
 pub const TIMEOUT: Duration = Duration::from_secs(180);
 /// The second Deployment of the manually synced application.
@@ -32,6 +34,7 @@ pub struct ArgoFixture {
     pub folder: tempfile::TempDir,
     pub client: kube::Client,
     pub writer: ArgoWriter,
+    operator: Operator,
     pub lab: Running,
     pub inventory: Inventory,
     rx: mpsc::Receiver<Update>,
@@ -43,7 +46,7 @@ pub fn application(name: &str) -> ObjectRef {
 
 /// Asserts that the plan's impact has a line of this level that contains `text`.
 #[track_caller]
-pub fn assert_impact(plan: &Plan, weight: ImpactLevel, text: &str) {
+pub fn assert_impact(plan: &OperationPlan, weight: ImpactLevel, text: &str) {
     let mut lines = plan.impact.iter();
     let found = lines.any(|line| line.weight == weight && line.text.contains(text));
     assert!(found, "{text:?} in {:#?}", plan.impact);
@@ -75,6 +78,7 @@ impl ArgoFixture {
         let (tx, rx) = mpsc::channel(64);
         tokio::spawn(argocd::follow(settings(&lab, false), tx));
         let mut bench = Self {
+            operator: Operator::without_cluster(folder.path()),
             folder,
             client: kube::Client::try_from(config).unwrap(),
             writer: ArgoWriter::connect(&settings(&lab, false)).await.unwrap(),
@@ -108,9 +112,9 @@ impl ArgoFixture {
         }
     }
 
-    pub fn plan(&self, action: Action, name: &str) -> Result<Plan, Refusal> {
+    pub fn plan(&self, action: Operation, name: &str) -> Result<OperationPlan, Refusal> {
         let profile = Profile::default();
-        plan(
+        plan_operation(
             &self.inventory,
             &profile,
             action,
@@ -121,13 +125,14 @@ impl ArgoFixture {
 
     pub fn plan_part(
         &self,
-        action: Action,
+        action: Operation,
         name: &str,
         resources: &[AppResource],
-    ) -> Result<Plan, Refusal> {
+    ) -> Result<OperationPlan, Refusal> {
         let profile = Profile::default();
-        plan_part(
+        plan_change(
             &self.inventory,
+            &Default::default(),
             &profile,
             action,
             &[application(name)],
@@ -136,68 +141,55 @@ impl ArgoFixture {
         )
     }
 
-    /// Breaks the glass and confirms the plan, as a user would.
-    pub fn confirmed(plan: Plan, dry_run: DryRun) -> Confirmed {
-        let now = Time::now();
-        let later = now + Duration::from_secs(10);
-        let mut glass = Glass::default();
-        glass
-            .smash(&plan.context, "a test", now + Duration::from_secs(60))
-            .unwrap();
-        let typed = plan.typed();
-        Preflighted::new(plan, dry_run, now)
-            .confirm(&glass, &typed, later)
-            .unwrap()
+    pub async fn preflight(&self, plan: OperationPlan) -> (OperationPlan, DryRun) {
+        self.preflight_with(&self.writer, plan).await
     }
 
-    pub async fn confirm_and_execute(&self, plan: Plan, dry_run: DryRun) -> (Outcome, Vec<String>) {
-        Self::confirm_and_execute_with(&self.writer, self.folder.path(), plan, dry_run).await
-    }
-
-    pub async fn confirm_and_execute_with(
+    pub async fn preflight_with(
+        &self,
         writer: &ArgoWriter,
-        folder: &std::path::Path,
-        plan: Plan,
+        plan: OperationPlan,
+    ) -> (OperationPlan, DryRun) {
+        self.operator.preflight(Writer::ArgoCd(writer), plan).await
+    }
+
+    pub async fn confirm_and_execute(
+        &self,
+        plan: OperationPlan,
         dry_run: DryRun,
     ) -> (Outcome, Vec<String>) {
-        Self::execute(writer, folder, Self::confirmed(plan, dry_run)).await
+        self.execute(&self.writer, confirm(plan, dry_run)).await
     }
 
     /// Executes a confirmed plan. Returns the outcome and the progress messages.
     pub async fn execute(
+        &self,
         writer: &ArgoWriter,
-        folder: &std::path::Path,
-        confirmed: Confirmed,
+        authorized: Authorized<OperationPlan>,
     ) -> (Outcome, Vec<String>) {
         let progress = Mutex::new(Vec::new());
-        let journal = Journal::in_folder(folder);
-        let outcome = writer
-            .execute(confirmed, &journal, "tester", &|message| {
-                progress.lock().unwrap().push(message);
-            })
-            .await
-            .unwrap();
-        (outcome, progress.into_inner().unwrap())
+        let report = |message| progress.lock().unwrap().push(message);
+        let writer = Writer::ArgoCd(writer);
+        let executed = self.operator.execute(writer, authorized, &report).await;
+        (executed.outcome, progress.into_inner().unwrap())
     }
 
     /// Executes a plan in the background. Returns the task and a channel of its progress messages.
     pub async fn spawn_execute(
         &self,
-        plan: Plan,
+        plan: OperationPlan,
         dry_run: DryRun,
     ) -> (JoinHandle<Outcome>, mpsc::UnboundedReceiver<String>) {
         let writer = ArgoWriter::connect(&settings(&self.lab, false))
             .await
             .unwrap();
-        let journal = Journal::in_folder(self.folder.path());
+        let operator = Operator::without_cluster(self.folder.path());
         let (progress_tx, progress_rx) = mpsc::unbounded_channel();
         let task = tokio::spawn(async move {
-            let plan = Self::confirmed(plan, dry_run);
+            let authorized = confirm(plan, dry_run);
             let report = |message| progress_tx.send(message).unwrap();
-            writer
-                .execute(plan, &journal, "tester", &report)
-                .await
-                .unwrap()
+            let writer = Writer::ArgoCd(&writer);
+            operator.execute(writer, authorized, &report).await.outcome
         });
         (task, progress_rx)
     }

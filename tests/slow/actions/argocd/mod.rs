@@ -2,7 +2,7 @@
 //! the preflight, the confirmation, the execution and the resulting change in the simulated
 //! cluster.
 
-use crate::support::argocd;
+use crate::support::{actions, argocd};
 mod commits;
 mod failures;
 mod fixture;
@@ -14,23 +14,24 @@ use redbutton::{
     domain::{Phase, SyncStatus, Time},
     journal::Journal,
     redbutton::{
-        Action, DryRun, Glass, ImpactLevel, Outcome, Preflighted, Refusal, SyncOptions, Tier,
+        DryRun, Glass, ImpactLevel, Outcome, Refusal, SyncOptions, Tier,
+        operation::{AppOperation, Operation},
     },
 };
 use serde_json::json;
 
-const SYNC: Action = Action::Sync(SyncOptions {
+const SYNC: Operation = Operation::App(AppOperation::Sync(SyncOptions {
     dry_run: false,
     prune: false,
     force: false,
     replace: false,
-});
-const PRUNE: Action = Action::Sync(SyncOptions {
+}));
+const PRUNE: Operation = Operation::App(AppOperation::Sync(SyncOptions {
     dry_run: false,
     prune: true,
     force: false,
     replace: false,
-});
+}));
 
 fn expect_done(outcome: &Outcome) -> &str {
     match outcome {
@@ -59,7 +60,7 @@ async fn sync_preflight_starts_no_operation_and_the_sync_succeeds() {
     let last_operation =
         async || bench.object("nautobot").await.unwrap()["status"]["operationState"].take();
     let operation = last_operation().await;
-    let (plan, dry_run) = bench.writer.preflight(plan).await;
+    let (plan, dry_run) = bench.preflight(plan).await;
     assert_eq!(dry_run, DryRun::Passed);
     assert_eq!(last_operation().await, operation);
     fixture::assert_impact(
@@ -124,7 +125,7 @@ async fn only_chosen_resources_are_synced() {
         ["argocd app sync nautobot --resource apps:Deployment:nautobot/nautobot-worker"]
     );
     fixture::assert_impact(&plan, ImpactLevel::Caution, "runs no hooks");
-    let (plan, dry_run) = bench.writer.preflight(plan).await;
+    let (plan, dry_run) = bench.preflight(plan).await;
     assert_eq!(dry_run, DryRun::Passed);
     let (outcome, _) = bench.confirm_and_execute(plan, dry_run).await;
     assert!(expect_done(&outcome).contains("1 applied"), "{outcome:?}");
@@ -157,7 +158,7 @@ async fn resources_removed_from_git_are_deleted_only_with_prune() {
         ImpactLevel::Plain,
         "1 is kept, though no longer in Git: Deployment nautobot-worker",
     );
-    let (plan, dry_run) = bench.writer.preflight(plan).await;
+    let (plan, dry_run) = bench.preflight(plan).await;
     let (outcome, _) = bench.confirm_and_execute(plan, dry_run).await;
     assert!(
         expect_done(&outcome).contains("1 not pruned"),
@@ -171,7 +172,7 @@ async fn resources_removed_from_git_are_deleted_only_with_prune() {
     let plan = bench.plan(PRUNE, "nautobot").unwrap();
     assert_eq!(plan.commands, ["argocd app sync nautobot --prune"]);
     assert_eq!(
-        (plan.tier, plan.typed().as_str()),
+        (plan.tier, plan.needs().typed.as_str()),
         (Tier::Destroy, "nautobot")
     );
     fixture::assert_impact(
@@ -179,7 +180,7 @@ async fn resources_removed_from_git_are_deleted_only_with_prune() {
         ImpactLevel::Loss,
         "deletes Deployment nautobot-worker, which is no longer in Git",
     );
-    let (plan, dry_run) = bench.writer.preflight(plan).await;
+    let (plan, dry_run) = bench.preflight(plan).await;
     assert_eq!(dry_run, DryRun::Passed);
     assert!(
         bench.deployment(WORKER).await.is_some(),
@@ -206,8 +207,8 @@ async fn pruning_a_pvc_requires_the_data_loss_phrase() {
         .await;
     let plan = bench.plan(PRUNE, "nautobot").unwrap();
     assert_eq!(plan.tier, Tier::Catastrophe);
-    assert_eq!(plan.typed(), "lose the data of nautobot");
-    assert!(plan.cool_down() > 0);
+    assert_eq!(plan.needs().typed, "lose the data of nautobot");
+    assert!(plan.needs().cool_down > 0);
     let lost =
         "PersistentVolumeClaim nautobot-media: its data and backups cannot be checked from here";
     fixture::assert_impact(&plan, ImpactLevel::Loss, lost);
@@ -219,13 +220,19 @@ async fn a_rollback_restores_the_old_image_and_is_refused_with_auto_sync() {
     bench
         .wait_until("media-stack", |app| app.auto_sync.is_some())
         .await;
-    let refused = bench.plan(Action::Rollback(6), "media-stack").unwrap_err();
+    let refused = bench
+        .plan(Operation::App(AppOperation::Rollback(6)), "media-stack")
+        .unwrap_err();
     assert!(matches!(refused, Refusal::Automated(_)), "{refused:?}");
     assert!(refused.to_string().contains("turn it off first"));
-    let unknown = bench.plan(Action::Rollback(99), "nautobot").unwrap_err();
+    let unknown = bench
+        .plan(Operation::App(AppOperation::Rollback(99)), "nautobot")
+        .unwrap_err();
     assert!(matches!(unknown, Refusal::Wrong(..)), "{unknown:?}");
 
-    let plan = bench.plan(Action::Rollback(6), "nautobot").unwrap();
+    let plan = bench
+        .plan(Operation::App(AppOperation::Rollback(6)), "nautobot")
+        .unwrap();
     assert_eq!(plan.commands, ["argocd app rollback nautobot 6"]);
     assert_eq!(plan.tier, Tier::Destroy);
     fixture::assert_impact(
@@ -238,7 +245,7 @@ async fn a_rollback_restores_the_old_image_and_is_refused_with_auto_sync() {
         ImpactLevel::Caution,
         "out of sync with Git afterwards",
     );
-    let (plan, dry_run) = bench.writer.preflight(plan).await;
+    let (plan, dry_run) = bench.preflight(plan).await;
     assert_eq!(dry_run, DryRun::Passed);
     let (outcome, _) = bench.confirm_and_execute(plan, dry_run).await;
     // The outcome names the rollback revision, not the revision that the application is compared
@@ -259,7 +266,7 @@ async fn an_operation_reports_progress_and_can_be_terminated() {
     let mut bench = ArgoFixture::open().await;
     bench.control("POST", "argocd/hook/nautobot").await;
     let plan = bench.plan(SYNC, "nautobot").unwrap();
-    let (plan, dry_run) = bench.writer.preflight(plan).await;
+    let (plan, dry_run) = bench.preflight(plan).await;
     assert_eq!(dry_run, DryRun::Passed);
     let (task, mut progress) = bench.spawn_execute(plan, dry_run).await;
     let busy = bench
@@ -279,10 +286,12 @@ async fn an_operation_reports_progress_and_can_be_terminated() {
     let refused = bench.plan(SYNC, "nautobot").unwrap_err();
     assert!(matches!(refused, Refusal::Busy(_)), "{refused:?}");
 
-    let plan = bench.plan(Action::Terminate, "nautobot").unwrap();
+    let plan = bench
+        .plan(Operation::App(AppOperation::Terminate), "nautobot")
+        .unwrap();
     assert_eq!(plan.commands, ["argocd app terminate-op nautobot"]);
     fixture::assert_impact(&plan, ImpactLevel::Plain, "waiting for completion of hook");
-    let (plan, dry_run) = bench.writer.preflight(plan).await;
+    let (plan, dry_run) = bench.preflight(plan).await;
     assert_eq!(dry_run, DryRun::None);
     let (outcome, _) = bench.confirm_and_execute(plan.clone(), dry_run).await;
     assert!(
@@ -308,7 +317,9 @@ async fn toggling_auto_sync_keeps_prune_and_self_heal() {
     bench
         .wait_until("keycloak", |app| app.auto_sync.is_some())
         .await;
-    let plan = bench.plan(Action::AutoSync(false), "keycloak").unwrap();
+    let plan = bench
+        .plan(Operation::App(AppOperation::AutoSync(false)), "keycloak")
+        .unwrap();
     assert_eq!(
         plan.commands,
         [
@@ -332,7 +343,9 @@ async fn toggling_auto_sync_keeps_prune_and_self_heal() {
     bench
         .wait_until("keycloak", |app| app.sync == SyncStatus::OutOfSync)
         .await;
-    let plan = bench.plan(Action::AutoSync(true), "keycloak").unwrap();
+    let plan = bench
+        .plan(Operation::App(AppOperation::AutoSync(true)), "keycloak")
+        .unwrap();
     fixture::assert_impact(
         &plan,
         ImpactLevel::Caution,
@@ -364,15 +377,18 @@ async fn toggling_auto_sync_keeps_prune_and_self_heal() {
 async fn a_refresh_is_a_nudge_that_needs_no_glass_and_changes_nothing() {
     let bench = ArgoFixture::open().await;
     let before = snapshot(&bench).await;
-    for action in [Action::Refresh, Action::HardRefresh] {
+    for action in [
+        Operation::App(AppOperation::Refresh),
+        Operation::App(AppOperation::HardRefresh),
+    ] {
         let plan = bench.plan(action, "nautobot").unwrap();
         assert_eq!(plan.tier, Tier::Nudge);
-        let (plan, dry_run) = bench.writer.preflight(plan).await;
+        let (plan, dry_run) = bench.preflight(plan).await;
         assert_eq!(dry_run, DryRun::None);
         let now = Time::now();
-        let confirmed = Preflighted::new(plan, dry_run, now).confirm(&Glass::default(), "", now);
-        let folder = bench.folder.path();
-        let (outcome, _) = ArgoFixture::execute(&bench.writer, folder, confirmed.unwrap()).await;
+        assert_eq!(plan.needs().typed, "");
+        let authorized = actions::answer(plan, dry_run, &Glass::default(), now, now);
+        let (outcome, _) = bench.execute(&bench.writer, authorized.unwrap()).await;
         assert!(expect_done(&outcome).contains("is Synced"), "{outcome:?}");
     }
     assert_eq!(snapshot(&bench).await, before);
@@ -393,7 +409,7 @@ async fn syncing_an_immutable_field_needs_force() {
         .wait_until("nautobot", |app| app.sync == SyncStatus::OutOfSync)
         .await;
     let plan = bench.plan(SYNC, "nautobot").unwrap();
-    let (plan, dry_run) = bench.writer.preflight(plan).await;
+    let (plan, dry_run) = bench.preflight(plan).await;
     assert_eq!(
         dry_run,
         DryRun::Passed,
@@ -411,14 +427,14 @@ async fn syncing_an_immutable_field_needs_force() {
                 .is_some_and(|operation| operation.phase == Phase::Failed)
         })
         .await;
-    let force = Action::Sync(SyncOptions {
+    let force = Operation::App(AppOperation::Sync(SyncOptions {
         force: true,
         ..SyncOptions::default()
-    });
+    }));
     let plan = bench.plan(force, "nautobot").unwrap();
     assert_eq!(plan.tier, Tier::Destroy);
     fixture::assert_impact(&plan, ImpactLevel::Loss, "deleted and recreated");
-    let (plan, dry_run) = bench.writer.preflight(plan).await;
+    let (plan, dry_run) = bench.preflight(plan).await;
     let (outcome, _) = bench.confirm_and_execute(plan, dry_run).await;
     expect_done(&outcome);
     let after = bench.deployment(WORKER).await.unwrap();

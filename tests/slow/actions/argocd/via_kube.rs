@@ -5,21 +5,23 @@ use kube::core::WatchEvent;
 use redbutton::{
     domain::{AppVia, Object, ObjectRef, Profile, Time},
     inventory::{Inventory, ObjectChange, Update},
-    journal::Journal,
     redbutton::{
-        Action, DryRun, ImpactLevel, KubeWriter, Outcome, Plan, SyncOptions, Target, plan,
+        DryRun, ImpactLevel, OperationPlan, Outcome, SyncOptions, Target,
+        operation::{AppOperation, Operation, WorkloadOperation},
+        plan_operation,
     },
-    sources::{argocd, kube::KubeSettings},
+    sources::argocd,
 };
 use serde_json::{Value, json};
 
 use super::{
     SYNC,
+    actions::KubeUser,
     fixture::{ArgoFixture, TIMEOUT, application, assert_impact},
 };
 
 /// Plans an action from an inventory that has only the Application object.
-async fn plan_from_object(bench: &ArgoFixture, action: Action) -> Plan {
+async fn plan_from_object(bench: &ArgoFixture, action: Operation) -> OperationPlan {
     let object = bench.object("nautobot").await.unwrap();
     let app = argocd::application(&object, AppVia::Kubernetes);
     let mut inventory = Inventory::new();
@@ -27,7 +29,7 @@ async fn plan_from_object(bench: &ArgoFixture, action: Action) -> Plan {
         app.into(),
     ))]));
     let objects: [ObjectRef; 1] = [application("nautobot")];
-    plan(
+    plan_operation(
         &inventory,
         &Profile::default(),
         action,
@@ -37,20 +39,8 @@ async fn plan_from_object(bench: &ArgoFixture, action: Action) -> Plan {
     .unwrap()
 }
 
-async fn writer(bench: &ArgoFixture, context: &str) -> KubeWriter {
-    let settings = KubeSettings {
-        kubeconfig: Some(bench.folder.path().join("kubeconfig")),
-        context: Some(context.into()),
-        ..KubeSettings::default()
-    };
-    KubeWriter::connect(&settings).await.unwrap()
-}
-
-async fn confirm_and_execute(bench: &ArgoFixture, writer: &KubeWriter, plan: Plan) -> Outcome {
-    let journal = Journal::in_folder(bench.folder.path());
-    let confirmed = ArgoFixture::confirmed(plan, DryRun::None);
-    let outcome = writer.execute(confirmed, &journal, "tester", &|_| {});
-    outcome.await.unwrap()
+async fn user(bench: &ArgoFixture, context: &str) -> KubeUser {
+    KubeUser::connect(bench.folder.path(), context).await
 }
 
 /// Watches the Application object and returns it as soon as it satisfies `condition`.
@@ -80,14 +70,15 @@ fn is_out_of_sync(app: &Value) -> bool {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_sync_is_submitted_with_preconditions_and_awaited() {
     let bench = ArgoFixture::open().await;
-    let admin = writer(&bench, "admin").await;
+    let admin = user(&bench, "admin").await;
     bench.scale("nautobot", 3).await;
     wait_until(&bench, is_out_of_sync).await;
     let plan = plan_from_object(&bench, SYNC).await;
     assert_impact(&plan, ImpactLevel::Unknown, "sync windows are not checked");
-    assert_eq!(admin.dry_run(&plan).await, DryRun::Passed);
+    let (plan, dry_run) = admin.preflight(plan).await;
+    assert_eq!(dry_run, DryRun::Passed);
     assert!(bench.object("nautobot").await.unwrap()["operation"].is_null());
-    let outcome = confirm_and_execute(&bench, &admin, plan).await;
+    let outcome = admin.execute(plan).await;
     assert!(
         matches!(&outcome, Outcome::Done(message) if message.contains("the sync succeeded") && message.contains("is Synced")),
         "{outcome:?}"
@@ -101,9 +92,9 @@ async fn a_sync_is_submitted_with_preconditions_and_awaited() {
 #[tokio::test(flavor = "multi_thread")]
 async fn rollback_auto_sync_and_refresh_work_through_the_application_object() {
     let bench = ArgoFixture::open().await;
-    let admin = writer(&bench, "admin").await;
-    let plan = plan_from_object(&bench, Action::Rollback(6)).await;
-    let outcome = confirm_and_execute(&bench, &admin, plan).await;
+    let admin = user(&bench, "admin").await;
+    let plan = plan_from_object(&bench, Operation::App(AppOperation::Rollback(6))).await;
+    let outcome = admin.execute(plan).await;
     assert!(
         matches!(&outcome, Outcome::Done(message) if message.contains("is at 81d0c9e, OutOfSync")),
         "{outcome:?}"
@@ -112,8 +103,8 @@ async fn rollback_auto_sync_and_refresh_work_through_the_application_object() {
     let image = &live["spec"]["template"]["spec"]["containers"][0]["image"];
     assert!(image.as_str().unwrap().ends_with(":previous"), "{image}");
 
-    let plan = plan_from_object(&bench, Action::AutoSync(true)).await;
-    let outcome = confirm_and_execute(&bench, &admin, plan).await;
+    let plan = plan_from_object(&bench, Operation::App(AppOperation::AutoSync(true))).await;
+    let outcome = admin.execute(plan).await;
     assert!(
         matches!(&outcome, Outcome::Done(message) if message.contains("auto-sync of app/") && message.ends_with(" is on")),
         "{outcome:?}"
@@ -123,15 +114,15 @@ async fn rollback_auto_sync_and_refresh_work_through_the_application_object() {
     let app = bench.object("nautobot").await.unwrap();
     assert_eq!(app["spec"]["syncPolicy"]["automated"]["enabled"], true);
 
-    let plan = plan_from_object(&bench, Action::Refresh).await;
-    let outcome = confirm_and_execute(&bench, &admin, plan).await;
+    let plan = plan_from_object(&bench, Operation::App(AppOperation::Refresh)).await;
+    let outcome = admin.execute(plan).await;
     assert!(matches!(outcome, Outcome::Done(_)), "{outcome:?}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn terminating_needs_the_operation_that_was_shown() {
     let bench = ArgoFixture::open().await;
-    let admin = writer(&bench, "admin").await;
+    let admin = user(&bench, "admin").await;
     bench.control("POST", "argocd/hook/nautobot").await;
     let operation = json!({"operation": {"initiatedBy": {"username": "somebody"}, "sync": {}}});
     bench.patch_app("nautobot", operation).await;
@@ -139,14 +130,14 @@ async fn terminating_needs_the_operation_that_was_shown() {
         app["status"]["operationState"]["phase"] == "Running"
     })
     .await;
-    let plan = plan_from_object(&bench, Action::Terminate).await;
-    let outcome = confirm_and_execute(&bench, &admin, plan.clone()).await;
+    let plan = plan_from_object(&bench, Operation::App(AppOperation::Terminate)).await;
+    let outcome = admin.execute(plan.clone()).await;
     assert!(
         matches!(&outcome, Outcome::Done(message) if message.contains("Operation terminated")),
         "{outcome:?}"
     );
     // An idle application would stay Terminating forever.
-    let again = confirm_and_execute(&bench, &admin, plan).await;
+    let again = admin.execute(plan).await;
     assert!(
         matches!(&again, Outcome::Failed(err) if err.contains("has ended")),
         "{again:?}"
@@ -158,14 +149,15 @@ async fn terminating_needs_the_operation_that_was_shown() {
 #[tokio::test(flavor = "multi_thread")]
 async fn actions_on_a_stale_busy_deleted_or_forbidden_application_fail() {
     let bench = ArgoFixture::open().await;
-    let (admin, viewer) = (
-        writer(&bench, "admin").await,
-        writer(&bench, "viewer").await,
-    );
-    let all = [SYNC, Action::Rollback(6), Action::AutoSync(true)];
+    let (admin, viewer) = (user(&bench, "admin").await, user(&bench, "viewer").await);
+    let all = [
+        SYNC,
+        Operation::App(AppOperation::Rollback(6)),
+        Operation::App(AppOperation::AutoSync(true)),
+    ];
     for action in all {
         let plan = plan_from_object(&bench, action).await;
-        let outcome = confirm_and_execute(&bench, &viewer, plan).await;
+        let outcome = viewer.execute(plan).await;
         assert!(
             matches!(&outcome, Outcome::Failed(err) if err.contains("forbidden")),
             "{action:?}: {outcome:?}"
@@ -183,18 +175,18 @@ async fn actions_on_a_stale_busy_deleted_or_forbidden_application_fail() {
             matches!(&dry_run, DryRun::Refused(err) if err.contains("its settings")),
             "{dry_run:?}"
         );
-        let outcome = confirm_and_execute(&bench, &admin, plan.clone()).await;
+        let outcome = admin.execute(plan.clone()).await;
         assert!(matches!(&outcome, Outcome::Failed(_)), "{outcome:?}");
     }
     let mut fresh = Vec::new();
-    for action in [SYNC, Action::Rollback(6)] {
+    for action in [SYNC, Operation::App(AppOperation::Rollback(6))] {
         fresh.push(plan_from_object(&bench, action).await);
     }
     bench.control("POST", "argocd/hook/nautobot").await;
     let operation = json!({"operation": {"initiatedBy": {"username": "somebody"}, "sync": {}}});
     bench.patch_app("nautobot", operation).await;
     for plan in &fresh {
-        let outcome = confirm_and_execute(&bench, &admin, plan.clone()).await;
+        let outcome = admin.execute(plan.clone()).await;
         assert!(
             matches!(&outcome, Outcome::Failed(err) if err.contains("another operation")),
             "{outcome:?}"
@@ -203,7 +195,7 @@ async fn actions_on_a_stale_busy_deleted_or_forbidden_application_fail() {
     let app = bench.object("nautobot").await.unwrap();
     assert_eq!(app["operation"]["initiatedBy"]["username"], "somebody");
     bench.delete_app("nautobot").await;
-    let outcome = confirm_and_execute(&bench, &admin, fresh.remove(0)).await;
+    let outcome = admin.execute(fresh.remove(0)).await;
     assert!(matches!(&outcome, Outcome::Failed(_)), "{outcome:?}");
 }
 
@@ -226,21 +218,22 @@ async fn the_server_rejects_a_patch_that_starts_a_second_operation() {
         matches!(&second, kube::Error::Api(status) if status.code == 422 && status.message.contains("rejected our request")),
         "{second:?}"
     );
-    assert_eq!(SyncOptions::default().tier(), SYNC.tier());
+    assert_eq!(SyncOptions::default().tier(), SYNC.built_in_tier());
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_scale_that_self_heal_undoes_is_reported_as_reverted() {
     let bench = ArgoFixture::with_self_heal().await;
-    let admin = writer(&bench, "admin").await;
+    let admin = user(&bench, "admin").await;
     let live = bench.deployment_in("keycloak", "keycloak").await.unwrap();
     let meta = |field: &str| live["metadata"][field].as_str().unwrap();
     let object = ObjectRef::new("Deployment", "keycloak", "keycloak");
-    let plan = Plan {
-        targets: vec![Target::new(object, meta("uid"), meta("resourceVersion"))],
-        ..Plan::new(Action::Scale(3), "admin".into())
-    };
-    let outcome = confirm_and_execute(&bench, &admin, plan).await;
+    let mut plan = OperationPlan::new(
+        Operation::Workload(WorkloadOperation::Scale(3)),
+        "admin".into(),
+    );
+    plan.targets = vec![Target::new(object, meta("uid"), meta("resourceVersion"))];
+    let outcome = admin.execute(plan).await;
     assert!(
         matches!(&outcome, Outcome::Failed(err) if err.contains("reverted by another writer: spec.replicas is 1")),
         "{outcome:?}"

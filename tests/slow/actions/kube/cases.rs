@@ -1,13 +1,22 @@
 //! Every Kubernetes and KubeVirt action, paired with an object that it applies to.
 
-use redbutton::{domain::ObjectRef, redbutton::Action};
+use redbutton::{
+    domain::ObjectRef,
+    redbutton::{
+        OperationPlan, Target,
+        operation::{
+            AppOperation, JobOperation, NodeOperation, ObjectOperation, Operation, PodOperation,
+            StorageOperation, VmOperation, WorkloadOperation,
+        },
+    },
+};
 use serde_json::{Value, json};
 
-use super::{World, actions, healthy_deployment, path};
+use super::{KubeUser, World, actions, healthy_deployment, path};
 
 /// An action and its target.
 pub struct ActionCase {
-    pub verb: Action,
+    pub operation: Operation,
     pub kind: &'static str,
     pub api_path: String,
 }
@@ -20,15 +29,23 @@ pub async fn all(world: &World) -> Vec<ActionCase> {
     let mut cases = Vec::new();
     let mut add = |action, kind, api_path: &str| {
         cases.push(ActionCase {
-            verb: action,
+            operation: action,
             kind,
             api_path: api_path.to_owned(),
         })
     };
     let deployment = healthy_deployment(world).await;
     let deployment_path = path(&deployment, "/apis/apps/v1", "deployments");
-    add(Action::Restart, "Deployment", &deployment_path);
-    add(Action::Scale(2), "Deployment", &deployment_path);
+    add(
+        Operation::Workload(WorkloadOperation::Restart),
+        "Deployment",
+        &deployment_path,
+    );
+    add(
+        Operation::Workload(WorkloadOperation::Scale(2)),
+        "Deployment",
+        &deployment_path,
+    );
     let pods = world.list("/api/v1/namespaces/media/pods").await;
     // Skip the Deployment's pods: the actions on the Deployment replace them.
     let restarted = format!("{}-", deployment["metadata"]["name"].as_str().unwrap());
@@ -37,12 +54,12 @@ pub async fn all(world: &World) -> Vec<ActionCase> {
         pod["status"]["phase"] == "Running" && !name.starts_with(&restarted)
     });
     add(
-        Action::DeletePod,
+        Operation::Pod(PodOperation::Delete),
         "Pod",
         &path(running.next().unwrap(), "/api/v1", "pods"),
     );
     add(
-        Action::Evict,
+        Operation::Pod(PodOperation::Evict),
         "Pod",
         &path(running.next().unwrap(), "/api/v1", "pods"),
     );
@@ -53,7 +70,11 @@ pub async fn all(world: &World) -> Vec<ActionCase> {
     add_job_cases(world, &mut add).await;
     let apps = world.list("/apis/argoproj.io/v1alpha1/applications").await;
     let app = path(&apps[0], "/apis/argoproj.io/v1alpha1", "applications");
-    add(Action::ApproveDeletion, "Application", &app);
+    add(
+        Operation::App(AppOperation::ApproveDeletion),
+        "Application",
+        &app,
+    );
     cases
 }
 
@@ -71,7 +92,7 @@ pub async fn create_unused_pvc(world: &World) -> String {
     pvc_path
 }
 
-async fn add_storage_cases(world: &World, add: &mut impl FnMut(Action, &'static str, &str)) {
+async fn add_storage_cases(world: &World, add: &mut impl FnMut(Operation, &'static str, &str)) {
     let claims = world.list("/api/v1/persistentvolumeclaims").await;
     let mut bound = claims.iter().filter(|claim| {
         claim["status"]["phase"] == "Bound"
@@ -85,25 +106,33 @@ async fn add_storage_cases(world: &World, add: &mut impl FnMut(Action, &'static 
     let to_expand = bound.next().unwrap();
     let kind = "PersistentVolumeClaim";
     let plural = "persistentvolumeclaims";
-    add(Action::DeleteClaim, kind, &create_unused_pvc(world).await);
     add(
-        Action::Expand(9000),
+        Operation::Storage(StorageOperation::DeletePvc),
+        kind,
+        &create_unused_pvc(world).await,
+    );
+    add(
+        Operation::Storage(StorageOperation::ExpandPvc(9000)),
         kind,
         &path(to_expand, "/api/v1", plural),
     );
     let volume = json!({"apiVersion": "v1", "kind": "PersistentVolume", "metadata": {"name": "left-over"}, "spec": {"capacity": {"storage": "1Gi"}, "persistentVolumeReclaimPolicy": "Retain"}});
     world.create("/api/v1/persistentvolumes", volume).await;
-    // The controller's first write would conflict with an action on the version before it.
+    // The controller's first write would cause a conflict, which cannot be retried if its response is lost.
     let volume_path = "/api/v1/persistentvolumes/left-over";
     world
         .wait_until(volume_path, |current| {
             current.is_some_and(|now| now["status"]["phase"] == "Available")
         })
         .await;
-    add(Action::DeleteVolume, "PersistentVolume", volume_path);
+    add(
+        Operation::Storage(StorageOperation::DeletePv),
+        "PersistentVolume",
+        volume_path,
+    );
 }
 
-async fn add_node_cases(world: &World, add: &mut impl FnMut(Action, &'static str, &str)) {
+async fn add_node_cases(world: &World, add: &mut impl FnMut(Operation, &'static str, &str)) {
     let nodes = world.list("/api/v1/nodes").await;
     let node_path = |nth: usize| {
         format!(
@@ -111,12 +140,20 @@ async fn add_node_cases(world: &World, add: &mut impl FnMut(Action, &'static str
             nodes[nth]["metadata"]["name"].as_str().unwrap()
         )
     };
-    add(Action::Cordon, "Node", &node_path(0));
-    add(Action::Uncordon, "Node", &node_path(0));
-    add(Action::Drain, "Node", &node_path(1));
+    add(
+        Operation::Node(NodeOperation::Cordon),
+        "Node",
+        &node_path(0),
+    );
+    add(
+        Operation::Node(NodeOperation::Uncordon),
+        "Node",
+        &node_path(0),
+    );
+    add(Operation::Node(NodeOperation::Drain), "Node", &node_path(1));
 }
 
-async fn add_job_cases(world: &World, add: &mut impl FnMut(Action, &'static str, &str)) {
+async fn add_job_cases(world: &World, add: &mut impl FnMut(Operation, &'static str, &str)) {
     let template = json!({"spec": {"template": {"spec": {"restartPolicy": "Never", "containers": [{"name": "one", "image": "busybox"}]}}}});
     for name in ["report", "held"] {
         world
@@ -127,11 +164,19 @@ async fn add_job_cases(world: &World, add: &mut impl FnMut(Action, &'static str,
             .await;
     }
     let job = |name: &str| format!("{BATCH}/namespaces/media/jobs/{name}");
-    add(Action::DeleteJob, "Job", &job("report"));
+    add(Operation::Job(JobOperation::Delete), "Job", &job("report"));
     let delete = http::Request::delete(job("held")).body(Vec::new()).unwrap();
     world.client.request_text(delete).await.unwrap();
-    add(Action::RemoveFinalizers(Some(1)), "Job", &job("held"));
-    add(Action::RemoveFinalizers(None), "Job", &job("held"));
+    add(
+        Operation::Object(ObjectOperation::RemoveFinalizers(Some(1))),
+        "Job",
+        &job("held"),
+    );
+    add(
+        Operation::Object(ObjectOperation::RemoveFinalizers(None)),
+        "Job",
+        &job("held"),
+    );
     world
         .create(
             &format!("{BATCH}/namespaces/media/cronjobs"),
@@ -139,12 +184,24 @@ async fn add_job_cases(world: &World, add: &mut impl FnMut(Action, &'static str,
         )
         .await;
     let cronjob_path = format!("{BATCH}/namespaces/media/cronjobs/nightly");
-    add(Action::Suspend, "CronJob", &cronjob_path);
-    add(Action::Resume, "CronJob", &cronjob_path);
-    add(Action::Trigger, "CronJob", &cronjob_path);
+    add(
+        Operation::Job(JobOperation::Suspend),
+        "CronJob",
+        &cronjob_path,
+    );
+    add(
+        Operation::Job(JobOperation::Resume),
+        "CronJob",
+        &cronjob_path,
+    );
+    add(
+        Operation::Job(JobOperation::Trigger),
+        "CronJob",
+        &cronjob_path,
+    );
 }
 
-async fn add_vm_cases(world: &World, add: &mut impl FnMut(Action, &'static str, &str)) {
+async fn add_vm_cases(world: &World, add: &mut impl FnMut(Operation, &'static str, &str)) {
     let vms = world.list(&format!("{VIRT}/virtualmachines")).await;
     for vm in &vms {
         let vm_path = path(vm, VIRT, "virtualmachines");
@@ -171,22 +228,38 @@ async fn add_vm_cases(world: &World, add: &mut impl FnMut(Action, &'static str, 
         path(migratable, VIRT, "virtualmachines"),
         path(migratable, VIRT, "virtualmachineinstances"),
     );
-    add(Action::Migrate, "VirtualMachine", &vm);
-    add(Action::Pause, "VirtualMachineInstance", &vmi);
-    add(Action::Unpause, "VirtualMachineInstance", &vmi);
-    add(Action::RestartMachine, "VirtualMachine", &vm);
-    add(Action::Stop, "VirtualMachine", &vm);
-    add(Action::Start, "VirtualMachine", &vm);
+    add(Operation::Vm(VmOperation::Migrate), "VirtualMachine", &vm);
+    add(
+        Operation::Vm(VmOperation::Pause),
+        "VirtualMachineInstance",
+        &vmi,
+    );
+    add(
+        Operation::Vm(VmOperation::Unpause),
+        "VirtualMachineInstance",
+        &vmi,
+    );
+    add(Operation::Vm(VmOperation::Restart), "VirtualMachine", &vm);
+    add(Operation::Vm(VmOperation::Stop), "VirtualMachine", &vm);
+    add(Operation::Vm(VmOperation::Start), "VirtualMachine", &vm);
 }
 
 impl ActionCase {
     /// Reads the object from the API and returns it as an action target.
-    pub async fn target(&self, world: &World) -> redbutton::redbutton::Target {
+    pub async fn target(&self, world: &World) -> Target {
         let found = world.get(&self.api_path).await;
         actions::target(
             &found.unwrap_or_else(|| panic!("no {}", self.api_path)),
             self.kind,
         )
+    }
+
+    /// Plans the action from the current state.
+    pub async fn plan(&self, world: &World, user: &KubeUser) -> OperationPlan {
+        let mut plan = user.plan(self.operation, self.target(world).await).await;
+        // The other cases need the node's pods. `drain.rs` tests the evictions.
+        plan.evicted.clear();
+        plan
     }
 
     /// Returns the state that an action may change and that no controller changes by itself.
@@ -228,11 +301,8 @@ impl ActionCase {
     }
 
     /// Returns a copy of `target` that names an object that does not exist.
-    pub fn missing_target(
-        &self,
-        target: &redbutton::redbutton::Target,
-    ) -> redbutton::redbutton::Target {
-        redbutton::redbutton::Target {
+    pub fn missing_target(&self, target: &Target) -> Target {
+        Target {
             object: ObjectRef::new(self.kind, &target.object.key.namespace, "nobody"),
             ..target.clone()
         }
@@ -240,10 +310,13 @@ impl ActionCase {
 
     /// Waits until the VM is in the state that the action requires.
     pub async fn wait_until_ready(&self, world: &World) {
-        let required = match self.verb {
-            Action::Start => "Stopped",
-            Action::Unpause => "Paused",
-            Action::Stop | Action::RestartMachine | Action::Pause | Action::Migrate => "Running",
+        let required = match self.operation {
+            Operation::Vm(VmOperation::Start) => "Stopped",
+            Operation::Vm(VmOperation::Unpause) => "Paused",
+            Operation::Vm(VmOperation::Stop)
+            | Operation::Vm(VmOperation::Restart)
+            | Operation::Vm(VmOperation::Pause)
+            | Operation::Vm(VmOperation::Migrate) => "Running",
             _ => return,
         };
         let vm_path = self

@@ -1,6 +1,9 @@
 //! Draining several nodes together.
 
-use redbutton::redbutton::{Action, Outcome, Plan};
+use redbutton::redbutton::{
+    OperationPlan, Outcome,
+    operation::{NodeOperation, Operation},
+};
 use serde_json::Value;
 
 use super::{World, actions};
@@ -19,30 +22,24 @@ async fn pod_on(world: &World, node: &Value) -> Value {
 #[tokio::test(flavor = "multi_thread")]
 async fn no_pod_is_evicted_before_all_nodes_are_cordoned() {
     let world = World::open().await;
-    let writer = world.writer("admin").await;
+    let admin = world.user("admin").await;
     let nodes = world.list("/api/v1/nodes").await;
     let drained = &nodes[..2];
-    let mut plan = Plan {
-        targets: drained
-            .iter()
-            .map(|node| actions::target(node, "Node"))
-            .collect(),
-        cool_down_seconds: 0,
-        ..Plan::new(Action::Drain, "admin".into())
-    };
+    let mut plan = OperationPlan::new(Operation::Node(NodeOperation::Drain), "admin".into());
     let mut paths = Vec::new();
     for node in drained {
+        plan.targets.push(actions::target(node, "Node"));
         let pod = pod_on(&world, node).await;
         paths.push(super::path(&pod, "/api/v1", "pods"));
         plan.evicted.push(vec![actions::target(&pod, "Pod")]);
     }
     let mut replaced = plan.clone();
     replaced.targets[1].uid = "00000000-0000-4000-8000-000000000000".into();
-    let outcome = world.execute(&writer, replaced).await;
+    let outcome = admin.execute(replaced).await;
     assert!(matches!(outcome, Outcome::Failed(_)), "{outcome:?}");
     assert!(world.get(&paths[0]).await.is_some());
 
-    let outcome = world.execute(&writer, plan).await;
+    let outcome = admin.execute(plan).await;
     assert!(matches!(outcome, Outcome::Done(_)), "{outcome:?}");
     for path in &paths {
         assert!(world.get(path).await.is_none(), "{path}");

@@ -9,10 +9,12 @@ mod vms;
 
 use std::time::{Duration, Instant};
 
-use actions::{plan, target};
-use redbutton::{
-    redbutton::{Action, DryRun, KubeWriter, Outcome, Plan},
-    sources::kube::KubeSettings,
+use actions::{KubeUser, target};
+use redbutton::redbutton::{
+    DryRun, Outcome,
+    operation::{
+        NodeOperation, Operation, PodOperation, StorageOperation, VmOperation, WorkloadOperation,
+    },
 };
 use serde_json::{Value, json};
 use world::World;
@@ -33,53 +35,46 @@ impl World {
         }
     }
 
-    async fn writer(&self, context: &str) -> KubeWriter {
-        let settings = KubeSettings {
-            kubeconfig: Some(self.folder.path().join("kubeconfig")),
-            context: Some(context.into()),
-            ..KubeSettings::default()
-        };
-        let writer = KubeWriter::connect(&settings).await.unwrap();
-        writer.waiting_at_most(Duration::from_secs(30))
+    async fn user(&self, context: &str) -> KubeUser {
+        let user = KubeUser::connect(self.folder.path(), context).await;
+        user.waiting_at_most(Duration::from_secs(30))
     }
 
-    async fn execute(&self, writer: &KubeWriter, plan: Plan) -> Outcome {
-        actions::confirm_and_execute(self.folder.path(), writer, plan).await
+    /// Edits an object as another user would, without changing what it does.
+    async fn label(&self, path: &str, value: &str) {
+        let patch = json!({"metadata": {"labels": {"edited": value}}});
+        let request = http::Request::patch(path)
+            .header("content-type", "application/merge-patch+json")
+            .body(patch.to_string().into_bytes())
+            .unwrap();
+        self.client.request_text(request).await.unwrap();
     }
 
     /// Checks that a dry run changes nothing and that the action is refused with a stale UID or
     /// without permission, then executes it.
-    async fn check_and_execute(&self, action: Action, kind: &str, path: &str) -> Outcome {
-        let writer = self.writer("admin").await;
+    async fn check_and_execute(&self, action: Operation, kind: &str, path: &str) -> Outcome {
+        let admin = self.user("admin").await;
         let name = format!("{action:?} {path}");
-        let plan = plan(action, target(&self.get(path).await.unwrap(), kind));
-        assert_eq!(writer.dry_run(&plan).await, DryRun::Passed, "{name}");
+        let plan = admin
+            .plan(action, target(&self.get(path).await.unwrap(), kind))
+            .await;
+        assert_eq!(admin.dry_run(&plan).await, DryRun::Passed, "{name}");
         let after = self.get(path).await.unwrap();
         assert_eq!(after["metadata"]["uid"], plan.targets[0].uid, "{name}");
         assert!(after["metadata"]["deletionTimestamp"].is_null(), "{name}");
 
         let mut wrong_uid = plan.clone();
         wrong_uid.targets[0].uid = "00000000-0000-4000-8000-000000000000".into();
-        let refused = self.execute(&writer, wrong_uid).await;
+        let refused = admin.execute(wrong_uid).await;
         assert!(matches!(refused, Outcome::Failed(_)), "{name}: {refused:?}");
 
-        let viewer = self.writer("viewer").await;
-        let denied = self.execute(&viewer, plan).await;
+        let viewer = self.user("viewer").await;
+        let denied = viewer.execute(plan.clone()).await;
         assert!(
             matches!(&denied, Outcome::Failed(err) if err.contains("forbidden") || err.contains("cannot")),
             "{name}: {denied:?}"
         );
-        // Controllers also write, so read the version just before executing, as the console does.
-        let deadline = Instant::now() + TIMEOUT;
-        loop {
-            let fresh = target(&self.get(path).await.unwrap(), kind);
-            match self.execute(&writer, actions::plan(action, fresh)).await {
-                Outcome::Failed(err)
-                    if (err.contains("modified") || err.contains("changed"))
-                        && Instant::now() < deadline => {}
-                outcome => return outcome,
-            }
-        }
+        admin.perform(plan).await
     }
 }
 
@@ -111,7 +106,11 @@ async fn workloads_are_scaled_and_restarted() {
         "deployments",
     );
     let outcome = world
-        .check_and_execute(Action::Scale(2), "Deployment", &object_path)
+        .check_and_execute(
+            Operation::Workload(WorkloadOperation::Scale(2)),
+            "Deployment",
+            &object_path,
+        )
         .await;
     assert!(
         matches!(&outcome, Outcome::Done(message) if message.contains("was scaled to 2")),
@@ -123,12 +122,30 @@ async fn workloads_are_scaled_and_restarted() {
         })
         .await;
     let outcome = world
-        .check_and_execute(Action::Restart, "Deployment", &object_path)
+        .check_and_execute(
+            Operation::Workload(WorkloadOperation::Restart),
+            "Deployment",
+            &object_path,
+        )
         .await;
     assert!(matches!(outcome, Outcome::Done(_)), "{outcome:?}");
     let deployment = world.get(&object_path).await.unwrap();
     let annotations = &deployment["spec"]["template"]["metadata"]["annotations"];
     assert!(annotations["kubectl.kubernetes.io/restartedAt"].is_string());
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_conflict_is_retried_if_the_target_was_not_edited() {
+    let world = World::open().await;
+    let admin = world.user("admin").await;
+    let deployment = target(&healthy_deployment(&world).await, "Deployment");
+    let mut plan = admin
+        .plan(Operation::Workload(WorkloadOperation::Scale(2)), deployment)
+        .await;
+    plan.targets[0].version = "1".into();
+    assert_eq!(admin.dry_run(&plan).await, DryRun::Passed);
+    let outcome = admin.execute(plan).await;
+    assert!(matches!(outcome, Outcome::Done(_)), "{outcome:?}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -142,7 +159,7 @@ async fn a_pod_and_a_pvc_are_deleted() {
     let uid = pod["metadata"]["uid"].clone();
     let pod_path = path(pod, "/api/v1", "pods");
     let outcome = world
-        .check_and_execute(Action::DeletePod, "Pod", &pod_path)
+        .check_and_execute(Operation::Pod(PodOperation::Delete), "Pod", &pod_path)
         .await;
     assert!(matches!(outcome, Outcome::Done(_)), "{outcome:?}");
     let is_deleted =
@@ -151,7 +168,11 @@ async fn a_pod_and_a_pvc_are_deleted() {
 
     let pvc_path = cases::create_unused_pvc(&world).await;
     let outcome = world
-        .check_and_execute(Action::DeleteClaim, "PersistentVolumeClaim", &pvc_path)
+        .check_and_execute(
+            Operation::Storage(StorageOperation::DeletePvc),
+            "PersistentVolumeClaim",
+            &pvc_path,
+        )
         .await;
     assert!(matches!(outcome, Outcome::Done(_)), "{outcome:?}");
     assert!(world.get(&pvc_path).await.is_none());
@@ -166,8 +187,8 @@ async fn a_node_is_cordoned_and_uncordoned() {
         nodes[0]["metadata"]["name"].as_str().unwrap()
     );
     for (action, expected) in [
-        (Action::Cordon, json!(true)),
-        (Action::Uncordon, Value::Null),
+        (Operation::Node(NodeOperation::Cordon), json!(true)),
+        (Operation::Node(NodeOperation::Uncordon), Value::Null),
     ] {
         let outcome = world.check_and_execute(action, "Node", &node_path).await;
         assert!(matches!(outcome, Outcome::Done(_)), "{outcome:?}");
@@ -190,11 +211,36 @@ async fn vms_are_paused_unpaused_stopped_started_and_restarted() {
     world.wait_until(&vm, status("Running")).await;
     let vmi = path(&vms[0], base, "virtualmachineinstances");
     for (action, kind, object_path, expected) in [
-        (Action::Pause, "VirtualMachineInstance", &vmi, "Paused"),
-        (Action::Unpause, "VirtualMachineInstance", &vmi, "Running"),
-        (Action::Stop, "VirtualMachine", &vm, "Stopped"),
-        (Action::Start, "VirtualMachine", &vm, "Running"),
-        (Action::RestartMachine, "VirtualMachine", &vm, "Running"),
+        (
+            Operation::Vm(VmOperation::Pause),
+            "VirtualMachineInstance",
+            &vmi,
+            "Paused",
+        ),
+        (
+            Operation::Vm(VmOperation::Unpause),
+            "VirtualMachineInstance",
+            &vmi,
+            "Running",
+        ),
+        (
+            Operation::Vm(VmOperation::Stop),
+            "VirtualMachine",
+            &vm,
+            "Stopped",
+        ),
+        (
+            Operation::Vm(VmOperation::Start),
+            "VirtualMachine",
+            &vm,
+            "Running",
+        ),
+        (
+            Operation::Vm(VmOperation::Restart),
+            "VirtualMachine",
+            &vm,
+            "Running",
+        ),
     ] {
         let outcome = world.check_and_execute(action, kind, object_path).await;
         assert!(

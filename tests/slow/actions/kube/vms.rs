@@ -2,15 +2,16 @@
 
 use std::time::Duration;
 
-use redbutton::redbutton::{Action, Outcome};
+use redbutton::redbutton::{
+    Outcome,
+    operation::{Operation, PodOperation, VmOperation},
+};
 use serde_json::{Value, json};
 
 use super::{TIMEOUT, World, actions};
 
 const BASE: &str = "/apis/kubevirt.io/v1/namespaces/vms";
 const PODS: &str = "/api/v1/namespaces/vms/pods";
-/// The refusals of a request that a controller has overtaken.
-const RACES: [&str; 2] = ["changed since", "modified"];
 
 fn vm_path(name: &str) -> String {
     format!("{BASE}/virtualmachines/{name}")
@@ -29,29 +30,28 @@ impl World {
         self.wait_until(&vm_path(name), has_status).await;
     }
 
-    /// Executes an action on a VM, again if a controller changed the VM in between.
-    async fn act_on_vm(&self, action: Action, name: &str) -> Outcome {
-        let writer = self.writer("admin").await.waiting_at_most(TIMEOUT);
-        loop {
-            let vm = self.get(&vm_path(name)).await.unwrap();
-            let plan = actions::plan(action, actions::target(&vm, "VirtualMachine"));
-            match self.execute(&writer, plan).await {
-                Outcome::Failed(err) if RACES.iter().any(|race| err.contains(race)) => {}
-                outcome => return outcome,
-            }
-        }
+    async fn act_on_vm(&self, action: Operation, name: &str) -> Outcome {
+        let admin = self.user("admin").await.waiting_at_most(TIMEOUT);
+        let vm = self.get(&vm_path(name)).await.unwrap();
+        let plan = admin
+            .plan(action, actions::target(&vm, "VirtualMachine"))
+            .await;
+        admin.perform(plan).await
     }
 
     /// Evicts the pod of a running VM.
     async fn evict_vm(&self, name: &str, timeout: Duration) -> Outcome {
+        let admin = self.user("admin").await.waiting_at_most(timeout);
         let pods = self.list(PODS).await;
         let pod = pods.iter().find(|pod| {
             pod["metadata"]["labels"]["vm.kubevirt.io/name"] == name
                 && pod["status"]["phase"] == "Running"
         });
-        let plan = actions::plan(Action::Evict, actions::target(pod.unwrap(), "Pod"));
-        let writer = self.writer("admin").await.waiting_at_most(timeout);
-        self.execute(&writer, plan).await
+        let plan = actions::bare_plan(
+            Operation::Pod(PodOperation::Evict),
+            actions::target(pod.unwrap(), "Pod"),
+        );
+        admin.execute(plan).await
     }
 }
 
@@ -107,7 +107,9 @@ async fn a_failed_or_cancelled_migration_says_so() {
     };
     let failing = async {
         running("fails", "migration-fails").await;
-        let failed = world.act_on_vm(Action::Migrate, "fails").await;
+        let failed = world
+            .act_on_vm(Operation::Vm(VmOperation::Migrate), "fails")
+            .await;
         assert_says(&failed, "failed", "the migration failed: Live migration");
         assert_says(&failed, "failed", "is Running on ");
         let evicted = world.evict_vm("fails", Duration::ZERO).await;
@@ -128,7 +130,9 @@ async fn a_failed_or_cancelled_migration_says_so() {
     };
     let hanging = async {
         running("hangs", "migration-hangs").await;
-        let cancelled = world.act_on_vm(Action::Migrate, "hangs").await;
+        let cancelled = world
+            .act_on_vm(Operation::Vm(VmOperation::Migrate), "hangs")
+            .await;
         assert_says(&cancelled, "failed", "the migration was cancelled");
     };
     tokio::join!(failing, cancel, hanging);
@@ -140,7 +144,9 @@ async fn a_start_ends_with_its_error_and_a_crash_loop_can_be_stopped() {
     let too_large = async {
         world.create_vm("large", "Halted", "None", "900Gi").await;
         world.wait_for_vm("large", "Stopped").await;
-        let outcome = world.act_on_vm(Action::Start, "large").await;
+        let outcome = world
+            .act_on_vm(Operation::Vm(VmOperation::Start), "large")
+            .await;
         assert_says(&outcome, "waiting", "is ErrorUnschedulable");
         assert_says(&outcome, "waiting", "Insufficient memory");
     };
@@ -150,7 +156,9 @@ async fn a_start_ends_with_its_error_and_a_crash_loop_can_be_stopped() {
             .await;
         world.create_vm("crash", "Manual", "None", "256Mi").await;
         world.wait_for_vm("crash", "Stopped").await;
-        let outcome = world.act_on_vm(Action::Start, "crash").await;
+        let outcome = world
+            .act_on_vm(Operation::Vm(VmOperation::Start), "crash")
+            .await;
         assert_says(&outcome, "failed", "its new VMI failed: ");
     };
     let looping = async {
@@ -161,7 +169,9 @@ async fn a_start_ends_with_its_error_and_a_crash_loop_can_be_stopped() {
             .create_vm("loop", "RerunOnFailure", "None", "256Mi")
             .await;
         world.wait_for_vm("loop", "CrashLoopBackOff").await;
-        let outcome = world.act_on_vm(Action::Stop, "loop").await;
+        let outcome = world
+            .act_on_vm(Operation::Vm(VmOperation::Stop), "loop")
+            .await;
         assert_says(&outcome, "done", "is Stopped");
         let vm = world.get(&vm_path("loop")).await.unwrap();
         assert!(vm["status"]["stateChangeRequests"][0].is_null(), "{vm}");

@@ -3,34 +3,34 @@
 use super::*;
 
 /// Every guest action. The snapshot actions take the snapshot's creation time in seconds.
-const VERBS: [fn(i64) -> Action; 7] = [
-    |_| Action::Start,
-    |_| Action::Shutdown,
-    |_| Action::Stop,
-    |_| Action::RestartMachine,
-    Action::Snapshot,
-    Action::RestoreSnapshot,
-    Action::DropSnapshot,
+const VERBS: [fn(i64) -> Operation; 7] = [
+    |_| Operation::Guest(GuestOperation::Start),
+    |_| Operation::Guest(GuestOperation::Shutdown),
+    |_| Operation::Guest(GuestOperation::Stop),
+    |_| Operation::Guest(GuestOperation::Reboot),
+    |at| Operation::Guest(GuestOperation::TakeSnapshot(at)),
+    |at| Operation::Guest(GuestOperation::Rollback(at)),
+    |at| Operation::Guest(GuestOperation::DeleteSnapshot(at)),
 ];
 
 /// Returns a plan for a container that the action applies to.
-fn plan_of(inventory: &Inventory, action: fn(i64) -> Action) -> Plan {
+fn plan_of(inventory: &Inventory, action: fn(i64) -> Operation) -> OperationPlan {
     let snapshot = &guest(inventory, 212).snapshots.as_ref().unwrap()[0];
     let action = action(snapshot.at.unwrap().as_second());
     let mut guests = inventory.proxmox.values().flat_map(|host| &host.guests);
     let stopped = guests.find(|guest| &*guest.status == "stopped" && guest.kind.as_str() == "lxc");
     let id = stopped
-        .filter(|_| action == Action::Start)
+        .filter(|_| action == Operation::Guest(GuestOperation::Start))
         .map_or(212, |guest| guest.id);
     planned(inventory, action, container(id)).unwrap()
 }
 
-async fn assert_fails(writer: &PveWriter, plan: &Plan, expected: &str) {
+async fn assert_fails(writer: &PveWriter, plan: &OperationPlan, expected: &str) {
     let outcome = confirm_and_execute(writer, plan.clone()).await;
     assert!(
         matches!(&outcome, Outcome::Failed(err) if err.contains(expected)),
         "{:?}: {outcome:?}",
-        plan.verb
+        plan.operation
     );
 }
 
@@ -41,11 +41,14 @@ async fn each_action_handles_denial_missing_guest_outage_changed_config_and_lost
         let console = settings(&lab, PveAccount::Console);
         let writer = PveWriter::connect(&console).unwrap();
         let inventory = read_once(&console).await;
-        let (plan, dry_run) = writer.preflight(plan_of(&inventory, action)).await;
-        assert_eq!(dry_run, DryRun::None, "{:?}", plan.verb);
+        let (plan, dry_run) = preflight(&writer, plan_of(&inventory, action)).await;
+        assert_eq!(dry_run, DryRun::None, "{:?}", plan.operation);
 
         let auditor = PveWriter::connect(&settings(&lab, PveAccount::Auditor)).unwrap();
-        assert!(matches!(auditor.dry_run(&plan).await, DryRun::Refused(_)));
+        assert!(matches!(
+            dry_run_of(&auditor, &plan).await,
+            DryRun::Refused(_)
+        ));
         assert_fails(&auditor, &plan, "Permission check failed").await;
 
         let mut missing_guest = plan.clone();
@@ -59,13 +62,13 @@ async fn each_action_handles_denial_missing_guest_outage_changed_config_and_lost
         // Taking a snapshot changes the configuration, but not the state or the lock.
         let meanwhile = planned(
             &inventory,
-            Action::Snapshot(0),
+            Operation::Guest(GuestOperation::TakeSnapshot(0)),
             plan.targets[0].object.clone(),
         );
         expect_done(confirm_and_execute(&writer, meanwhile.unwrap()).await);
         assert_fails(&writer, &plan, "its configuration changed").await;
 
-        let (plan, _) = writer.preflight(plan).await;
+        let (plan, _) = preflight(&writer, plan).await;
         lab.break_pve("lost", TIMEOUT);
         let current_state = format!(". Now {} is ", plan.targets[0].title);
         let outcome = confirm_and_execute(&writer, plan).await;

@@ -91,9 +91,12 @@ async fn the_frozen_vm_is_the_only_symptom_and_both_idle_vms_can_be_acted_on() {
         ["100: frozen io-error: QEMU froze it after a disk error"]
     );
     let writer = PveWriter::connect(&settings).unwrap();
-    for (action, id) in [(Action::Stop, 100), (Action::Start, 101)] {
+    for (action, id) in [
+        (Operation::Guest(GuestOperation::Stop), 100),
+        (Operation::Guest(GuestOperation::Start), 101),
+    ] {
         let plan = planned(&inventory, action, vm(id)).unwrap();
-        assert_eq!(writer.preflight(plan).await.1, DryRun::None, "{id}");
+        assert_eq!(dry_run_of(&writer, &plan).await, DryRun::None, "{id}");
     }
 }
 
@@ -120,11 +123,11 @@ async fn the_gate_and_policy_agree_on_the_backups_that_do_not_count() {
         let text = format!("no usable backup: the newest one {defect}");
         assert_eq!(finding.evidence[0].quote, text);
         assert!(has_impact(
-            &planned(&inventory, Action::Stop, vm(id)).unwrap(),
+            &planned(&inventory, Operation::Guest(GuestOperation::Stop), vm(id)).unwrap(),
             &text
         ));
         assert_eq!(guest(&inventory, id).last_backup, Some(None));
     }
-    let stop = planned(&inventory, Action::Stop, vm(100)).unwrap();
+    let stop = planned(&inventory, Operation::Guest(GuestOperation::Stop), vm(100)).unwrap();
     assert!(has_impact(&stop, "its last backup is 2h old"));
 }

@@ -62,7 +62,8 @@ async fn an_ha_error_is_an_incident_and_must_be_cleared_before_a_start() {
         causes.contains("ha-manager set vm:220 --state disabled"),
         "{causes}"
     );
-    let refusal = planned(&inventory, Action::Start, vm(220)).unwrap_err();
+    let refusal =
+        planned(&inventory, Operation::Guest(GuestOperation::Start), vm(220)).unwrap_err();
     assert!(
         refusal.to_string().contains("its HA state is error"),
         "{refusal}"
@@ -74,11 +75,21 @@ async fn a_shutdown_warns_of_the_power_cut_and_leaves_no_symptom() {
     let (_lab, settings, writer) =
         lab_with(&["guest/215/ha-started", "guest/221/ha-ignored"]).await;
     let inventory = read_once(&settings).await;
-    let ignored = planned(&inventory, Action::Shutdown, vm(221)).unwrap();
+    let ignored = planned(
+        &inventory,
+        Operation::Guest(GuestOperation::Shutdown),
+        vm(221),
+    )
+    .unwrap();
     assert!(has_impact(&ignored, "starts again when its host boots"));
     assert!(!has_impact(&ignored, "HA "));
 
-    let shutdown = planned(&inventory, Action::Shutdown, vm(215)).unwrap();
+    let shutdown = planned(
+        &inventory,
+        Operation::Guest(GuestOperation::Shutdown),
+        vm(215),
+    )
+    .unwrap();
     assert!(has_impact(
         &shutdown,
         "HA cuts its power if it has not shut down after 60 s"

@@ -1,7 +1,10 @@
 //! Tests Proxmox VE guests in the lab: the data that each set of privileges can read, the actions
 //! on guests, and the conditions that block them.
 
-use crate::support::proxmox::settings;
+use crate::support::{
+    actions::{Operator, confirm},
+    proxmox::settings,
+};
 mod failures;
 mod fixed_rows;
 mod ha;
@@ -19,9 +22,10 @@ use redbutton::{
     journal::{Journal, Registry},
     lab::{self, PveAccount},
     redbutton::{
-        Action, DryRun, Glass, Outcome, Plan, Preflighted, PveWriter, Refusal,
-        command::{as_plan, judge_line},
-        plan,
+        DryRun, OperationPlan, Outcome, PveWriter, Refusal, Writer,
+        command::{judge_line, plan_command},
+        operation::{GuestOperation, Operation},
+        plan_operation,
     },
     sources::proxmox::{self, Credentials, ProxmoxSettings},
 };
@@ -83,39 +87,46 @@ fn guest(inventory: &Inventory, id: u32) -> &Guest {
     state.guests.iter().find(|guest| guest.id == id).unwrap()
 }
 
-fn planned(inventory: &Inventory, action: Action, object: ObjectRef) -> Result<Plan, Refusal> {
+fn planned(
+    inventory: &Inventory,
+    action: Operation,
+    object: ObjectRef,
+) -> Result<OperationPlan, Refusal> {
     let profile = Profile::default();
-    plan(inventory, &profile, action, &[object], Time::now())
+    plan_operation(inventory, &profile, action, &[object], Time::now())
 }
 
 /// Returns the plan of a typed command.
-fn typed(inventory: &Inventory, line: &str) -> Plan {
+fn typed(inventory: &Inventory, line: &str) -> OperationPlan {
     let judgement = judge_line(line, &Registry::default());
-    let plan = as_plan(&judgement, inventory, &Profile::default(), Time::now());
+    let plan = plan_command(&judgement, inventory, &Profile::default(), Time::now());
     plan.unwrap().unwrap()
 }
 
-/// Confirms the plan as a user would, and executes it.
-async fn confirm_and_execute(writer: &PveWriter, plan: Plan) -> Outcome {
+/// Returns the plan as its dialog shows it, and its dry run.
+async fn preflight(writer: &PveWriter, plan: OperationPlan) -> (OperationPlan, DryRun) {
     let folder = tempfile::tempdir().unwrap();
-    let shown = Time::now();
-    let later = shown + Duration::from_secs(6);
-    let mut glass = Glass::default();
-    glass
-        .smash(&plan.context, "a test", later + Duration::from_secs(60))
-        .unwrap();
-    let typed = plan.typed();
-    let confirmed = Preflighted::new(plan, DryRun::None, shown)
-        .confirm(&glass, &typed, later)
-        .unwrap();
+    let operator = Operator::without_cluster(folder.path());
+    operator.preflight(Writer::Proxmox(writer), plan).await
+}
+
+async fn dry_run_of(writer: &PveWriter, plan: &OperationPlan) -> DryRun {
+    let (_, dry_run) = preflight(writer, plan.clone()).await;
+    dry_run
+}
+
+/// Confirms the plan as a user would, and executes it.
+async fn confirm_and_execute(writer: &PveWriter, plan: OperationPlan) -> Outcome {
+    let folder = tempfile::tempdir().unwrap();
+    let operator = Operator::without_cluster(folder.path());
+    let authorized = confirm(plan, DryRun::None);
+    let executed = operator
+        .execute(Writer::Proxmox(writer), authorized, &|_| {})
+        .await;
     let journal = Journal::in_folder(folder.path());
-    let outcome = writer
-        .execute(confirmed, &journal, "tester", &|_| {})
-        .await
-        .unwrap();
     let text = std::fs::read_to_string(journal.path()).unwrap();
     assert_eq!(text.lines().count(), 2, "intent and outcome: {text}");
-    outcome
+    executed.outcome
 }
 
 fn expect_done(outcome: Outcome) -> String {
@@ -200,8 +211,13 @@ async fn a_guest_is_shut_down_and_started_and_the_list_is_up_to_date() {
     let settings = settings(&lab, PveAccount::Console);
     let writer = PveWriter::connect(&settings).unwrap();
     let before = read_once(&settings).await;
-    let shutdown = planned(&before, Action::Shutdown, container(210)).unwrap();
-    assert_eq!(writer.dry_run(&shutdown).await, DryRun::None);
+    let shutdown = planned(
+        &before,
+        Operation::Guest(GuestOperation::Shutdown),
+        container(210),
+    )
+    .unwrap();
+    assert_eq!(dry_run_of(&writer, &shutdown).await, DryRun::None);
     assert_eq!(shutdown.commands, ["pct shutdown 210   # on wow-prox1"]);
     assert!(
         expect_done(confirm_and_execute(&writer, shutdown.clone()).await).ends_with("is stopped")
@@ -212,13 +228,25 @@ async fn a_guest_is_shut_down_and_started_and_the_list_is_up_to_date() {
         other => panic!("{other:?}"),
     }
     assert!(matches!(
-        writer.dry_run(&shutdown).await,
+        dry_run_of(&writer, &shutdown).await,
         DryRun::Refused(_)
     ));
     let after = read_until(&settings, |inventory| !inventory.proxmox.is_empty()).await;
     assert_eq!(&*guest(&after, 210).status, "stopped");
-    assert!(planned(&after, Action::Shutdown, container(210)).is_err());
-    let start = planned(&after, Action::Start, container(210)).unwrap();
+    assert!(
+        planned(
+            &after,
+            Operation::Guest(GuestOperation::Shutdown),
+            container(210)
+        )
+        .is_err()
+    );
+    let start = planned(
+        &after,
+        Operation::Guest(GuestOperation::Start),
+        container(210),
+    )
+    .unwrap();
     assert!(expect_done(confirm_and_execute(&writer, start).await).ends_with("is running"));
 }
 
@@ -235,9 +263,14 @@ async fn password_login_can_change_guests_and_renews_a_rejected_ticket() {
     };
     let settings = by_user(password);
     let before = read_once(&settings).await;
-    let stop = planned(&before, Action::Stop, container(210)).unwrap();
+    let stop = planned(
+        &before,
+        Operation::Guest(GuestOperation::Stop),
+        container(210),
+    )
+    .unwrap();
     let writer = PveWriter::connect(&settings).unwrap();
-    assert_eq!(writer.dry_run(&stop).await, DryRun::None);
+    assert_eq!(dry_run_of(&writer, &stop).await, DryRun::None);
     // The host's key is rotated between the dry run and the confirmation.
     lab.void_pve_tickets();
     assert!(expect_done(confirm_and_execute(&writer, stop).await).ends_with("is stopped"));
@@ -245,7 +278,12 @@ async fn password_login_can_change_guests_and_renews_a_rejected_ticket() {
     let task = &after.proxmox.values().next().unwrap().tasks[0];
     assert_eq!((&*task.kind, &*task.user), ("vzstop", user));
 
-    let start = planned(&after, Action::Start, container(210)).unwrap();
+    let start = planned(
+        &after,
+        Operation::Guest(GuestOperation::Start),
+        container(210),
+    )
+    .unwrap();
     let bad_login = PveWriter::connect(&by_user("wrong")).unwrap();
     match confirm_and_execute(&bad_login, start).await {
         Outcome::Failed(err) => {
@@ -268,7 +306,12 @@ async fn a_snapshot_is_taken_restored_and_deleted() {
     let settings = settings(&lab, PveAccount::Console);
     let writer = PveWriter::connect(&settings).unwrap();
     let before = read_once(&settings).await;
-    let take = planned(&before, Action::Snapshot(0), container(212)).unwrap();
+    let take = planned(
+        &before,
+        Operation::Guest(GuestOperation::TakeSnapshot(0)),
+        container(212),
+    )
+    .unwrap();
     let message = expect_done(confirm_and_execute(&writer, take).await);
     assert!(
         message.contains(" of 212 ") && message.ends_with(" was taken"),
@@ -284,7 +327,12 @@ async fn a_snapshot_is_taken_restored_and_deleted() {
     );
     let second = snapshots[0].at.unwrap().as_second();
 
-    let restore = planned(&taken, Action::RestoreSnapshot(second), container(212)).unwrap();
+    let restore = planned(
+        &taken,
+        Operation::Guest(GuestOperation::Rollback(second)),
+        container(212),
+    )
+    .unwrap();
     assert!(
         restore.impact[0].text.contains("is lost"),
         "{:?}",
@@ -295,14 +343,19 @@ async fn a_snapshot_is_taken_restored_and_deleted() {
         "{:?}",
         restore.commands
     );
-    assert_eq!(restore.typed(), *guest(&taken, 212).name);
-    assert_eq!(writer.dry_run(&restore).await, DryRun::None);
+    assert_eq!(restore.needs().typed, *guest(&taken, 212).name);
+    assert_eq!(dry_run_of(&writer, &restore).await, DryRun::None);
     // The guest was running, so it is started again.
     assert!(
         expect_done(confirm_and_execute(&writer, restore.clone()).await).ends_with("is running")
     );
 
-    let delete = planned(&taken, Action::DropSnapshot(second), container(212)).unwrap();
+    let delete = planned(
+        &taken,
+        Operation::Guest(GuestOperation::DeleteSnapshot(second)),
+        container(212),
+    )
+    .unwrap();
     let message = expect_done(confirm_and_execute(&writer, delete.clone()).await);
     assert!(
         message.contains(" of 212 ") && message.ends_with(" was deleted"),
@@ -317,7 +370,7 @@ async fn a_snapshot_is_taken_restored_and_deleted() {
         1
     );
     for stale_plan in [restore, delete] {
-        match writer.dry_run(&stale_plan).await {
+        match dry_run_of(&writer, &stale_plan).await {
             DryRun::Refused(err) => assert!(err.contains("the snapshot no longer exists"), "{err}"),
             other => panic!("{other:?}"),
         }
@@ -330,7 +383,11 @@ async fn actions_on_a_locked_guest_are_refused() {
     let settings = settings(&lab, PveAccount::Console);
     let inventory = read_once(&settings).await;
     let vm = ObjectRef::new("qemu", "prox", "216");
-    match planned(&inventory, Action::Shutdown, vm.clone()) {
+    match planned(
+        &inventory,
+        Operation::Guest(GuestOperation::Shutdown),
+        vm.clone(),
+    ) {
         Err(Refusal::Locked(_, lock)) => assert_eq!(lock, "backup"),
         other => panic!("{other:?}"),
     }
@@ -344,7 +401,7 @@ async fn actions_on_a_locked_guest_are_refused() {
         "prox".into(),
         Arc::new(state),
     ));
-    let shutdown = planned(&unlocked, Action::Shutdown, vm).unwrap();
+    let shutdown = planned(&unlocked, Operation::Guest(GuestOperation::Shutdown), vm).unwrap();
     let writer = PveWriter::connect(&settings).unwrap();
     match confirm_and_execute(&writer, shutdown).await {
         Outcome::Failed(err) => assert!(err.contains("locked (backup)"), "{err}"),
@@ -358,9 +415,14 @@ async fn a_missing_privilege_is_reported_by_the_dry_run_and_by_the_server() {
     let settings = settings(&lab, PveAccount::Auditor);
     let inventory = read_once(&settings).await;
     let writer = PveWriter::connect(&settings).unwrap();
-    let stop = planned(&inventory, Action::Stop, container(210)).unwrap();
+    let stop = planned(
+        &inventory,
+        Operation::Guest(GuestOperation::Stop),
+        container(210),
+    )
+    .unwrap();
     assert_eq!(
-        writer.dry_run(&stop).await,
+        dry_run_of(&writer, &stop).await,
         DryRun::Refused("the token lacks VM.PowerMgmt on /vms/210".into())
     );
     match confirm_and_execute(&writer, stop).await {
@@ -381,10 +443,10 @@ async fn destroying_a_guest_is_always_refused() {
     let seed_lab = redbutton::config::profile("seed-lab").unwrap();
     for (profile, hint) in [(Profile::default(), "on its host"), (seed_lab, "--check")] {
         let object = container(210);
-        match plan(
+        match plan_operation(
             &inventory,
             &profile,
-            Action::DestroyGuest,
+            Operation::Guest(GuestOperation::Destroy),
             &[object],
             Time::now(),
         ) {

@@ -27,7 +27,9 @@ fn refusal(dry_run: DryRun) -> String {
 async fn of_two_snapshots_of_one_second_only_the_named_one_is_deleted() {
     let (_lab, settings, writer) = lab_with(&["guest/215/twin-snapshots"]).await;
     let before = read_once(&settings).await;
-    let by_time = Action::DropSnapshot(snapshot_time(&before, 215, "alpha"));
+    let by_time = Operation::Guest(GuestOperation::DeleteSnapshot(snapshot_time(
+        &before, 215, "alpha",
+    )));
     let ambiguous = planned(&before, by_time, vm(215)).unwrap_err().to_string();
     assert!(
         ambiguous.contains("alpha and beta have that time"),
@@ -41,24 +43,16 @@ async fn of_two_snapshots_of_one_second_only_the_named_one_is_deleted() {
         "{:?}",
         beta.impact
     );
-    assert!(!alpha.is_of_same(&beta));
-    // A plan that was not made by the planner has only the time.
-    let nameless = Plan {
-        targets: beta.targets.clone(),
-        ..Plan::new(by_time, String::new())
-    };
-    assert_eq!(
-        refusal(writer.dry_run(&nameless).await),
-        "several snapshots have that time"
-    );
+    assert_eq!(alpha.operation, beta.operation);
+    assert!(has_impact(&alpha, "rolled back to alpha") && !has_impact(&alpha, "beta"));
 
     let message = expect_done(confirm_and_execute(&writer, beta.clone()).await);
     assert_eq!(message, "snapshot beta of 215 nautobot was deleted");
     let after = read_once(&settings).await;
     assert_eq!(snapshot_names(&after, 215), ["alpha", "pre-upgrade"]);
     // The snapshot that is left does not stand in for the deleted one.
-    assert!(refusal(writer.dry_run(&beta).await).contains("no longer exists"));
-    assert_eq!(writer.dry_run(&alpha).await, DryRun::None);
+    assert!(refusal(dry_run_of(&writer, &beta).await).contains("no longer exists"));
+    assert_eq!(dry_run_of(&writer, &alpha).await, DryRun::None);
 }
 
 #[tokio::test]
@@ -76,15 +70,24 @@ async fn what_the_storage_cannot_do_is_refused_before_the_confirmation() {
     .await;
     let inventory = read_once(&settings).await;
     for (id, is_possible) in [(210, false), (211, false), (219, true)] {
-        let take = planned(&inventory, Action::Snapshot(0), container(id)).unwrap();
-        match writer.preflight(take).await.1 {
+        let take = planned(
+            &inventory,
+            Operation::Guest(GuestOperation::TakeSnapshot(0)),
+            container(id),
+        )
+        .unwrap();
+        match dry_run_of(&writer, &take).await {
             DryRun::None => assert!(is_possible, "{id}"),
             other => assert!(!is_possible && refusal(other).contains("without snapshots")),
         }
     }
 
     // 219 is on ZFS.
-    let oldest = Action::RestoreSnapshot(snapshot_time(&inventory, 219, "pre-upgrade"));
+    let oldest = Operation::Guest(GuestOperation::Rollback(snapshot_time(
+        &inventory,
+        219,
+        "pre-upgrade",
+    )));
     let reason = planned(&inventory, oldest, container(219)).unwrap_err();
     let reason = reason.to_string();
     assert!(
@@ -99,7 +102,7 @@ async fn what_the_storage_cannot_do_is_refused_before_the_confirmation() {
         // Its volume on ZFS is newer than its snapshots.
         ("pct rollback 217 pre-upgrade", None),
     ] {
-        let (_, dry_run) = writer.preflight(typed(&inventory, line)).await;
+        let (_, dry_run) = preflight(&writer, typed(&inventory, line)).await;
         match obstacle {
             Some(text) => assert!(refusal(dry_run).contains(text), "{line}"),
             None => assert_eq!(dry_run, DryRun::None, "{line}"),

@@ -22,7 +22,7 @@ pub fn symptom_lines(inventory: &Inventory) -> Vec<String> {
         .collect()
 }
 
-pub fn has_impact(plan: &Plan, text: &str) -> bool {
+pub fn has_impact(plan: &OperationPlan, text: &str) -> bool {
     plan.impact.iter().any(|line| line.text.contains(text))
 }
 
@@ -36,13 +36,13 @@ pub async fn lab_with(faults: &[&str]) -> (lab::Running, ProxmoxSettings, PveWri
     (lab, settings, writer)
 }
 
-pub fn rollback(inventory: &Inventory, id: u32) -> Plan {
+pub fn rollback(inventory: &Inventory, id: u32) -> OperationPlan {
     let guest = guest(inventory, id);
     let taken = guest.snapshots.as_ref().unwrap()[0].at.unwrap();
     let object = ObjectRef::new(guest.kind.as_str(), "prox", &id.to_string());
     planned(
         inventory,
-        Action::RestoreSnapshot(taken.as_second()),
+        Operation::Guest(GuestOperation::Rollback(taken.as_second())),
         object,
     )
     .unwrap()
@@ -70,13 +70,23 @@ async fn a_vm_in_any_abnormal_state_is_a_symptom_and_can_be_stopped() {
             "{found:?}"
         );
         assert!(
-            planned(&inventory, Action::Shutdown, vm(215)).is_err(),
+            planned(
+                &inventory,
+                Operation::Guest(GuestOperation::Shutdown),
+                vm(215)
+            )
+            .is_err(),
             "{state}"
         );
-        let stop = planned(&inventory, Action::Stop, vm(215)).unwrap();
-        assert_eq!(writer.dry_run(&stop).await, DryRun::None, "{state}");
+        let stop = planned(&inventory, Operation::Guest(GuestOperation::Stop), vm(215)).unwrap();
+        assert_eq!(dry_run_of(&writer, &stop).await, DryRun::None, "{state}");
     }
-    let stop = planned(&read_once(&settings).await, Action::Stop, vm(215)).unwrap();
+    let stop = planned(
+        &read_once(&settings).await,
+        Operation::Guest(GuestOperation::Stop),
+        vm(215),
+    )
+    .unwrap();
     assert_eq!(
         expect_done(confirm_and_execute(&writer, stop).await),
         "215 nautobot is stopped"
@@ -87,8 +97,8 @@ async fn a_vm_in_any_abnormal_state_is_a_symptom_and_can_be_stopped() {
 async fn a_frozen_vm_that_was_resumed_since_the_dialog_is_not_stopped() {
     let (_lab, settings, writer) = lab_with(&["guest/215/io-error"]).await;
     let frozen = read_once(&settings).await;
-    let stop = planned(&frozen, Action::Stop, vm(215)).unwrap();
-    let resume = planned(&frozen, Action::Unpause, vm(215)).unwrap();
+    let stop = planned(&frozen, Operation::Guest(GuestOperation::Stop), vm(215)).unwrap();
+    let resume = planned(&frozen, Operation::Guest(GuestOperation::Resume), vm(215)).unwrap();
     assert_eq!(resume.commands, ["qm resume 215   # on wow-prox1"]);
     assert_eq!(
         expect_done(confirm_and_execute(&writer, resume).await),
@@ -103,13 +113,18 @@ async fn a_frozen_vm_that_was_resumed_since_the_dialog_is_not_stopped() {
 async fn a_hibernated_vm_can_only_be_started() {
     let (_lab, settings, writer) = lab_with(&["guest/215/hibernated"]).await;
     let inventory = read_once(&settings).await;
-    let refusal = planned(&inventory, Action::Snapshot(0), vm(215)).unwrap_err();
+    let refusal = planned(
+        &inventory,
+        Operation::Guest(GuestOperation::TakeSnapshot(0)),
+        vm(215),
+    )
+    .unwrap_err();
     assert!(
         refusal.to_string().ends_with("while it is hibernated"),
         "{refusal}"
     );
-    let start = planned(&inventory, Action::Start, vm(215)).unwrap();
-    assert_eq!(writer.dry_run(&start).await, DryRun::None);
+    let start = planned(&inventory, Operation::Guest(GuestOperation::Start), vm(215)).unwrap();
+    assert_eq!(dry_run_of(&writer, &start).await, DryRun::None);
     assert_eq!(
         expect_done(confirm_and_execute(&writer, start).await),
         "215 nautobot is running"
@@ -138,12 +153,12 @@ async fn a_rollback_needs_power_management_only_if_it_starts_the_guest() {
     let inventory = read_once(&settings).await;
     for running in [212, 215] {
         assert_eq!(
-            writer.dry_run(&rollback(&inventory, running)).await,
+            dry_run_of(&writer, &rollback(&inventory, running)).await,
             refused(running)
         );
     }
     let stopped = rollback(&inventory, 220);
-    assert_eq!(writer.dry_run(&stopped).await, DryRun::None);
+    assert_eq!(dry_run_of(&writer, &stopped).await, DryRun::None);
     assert!(expect_done(confirm_and_execute(&writer, stopped).await).ends_with("is stopped"));
 
     assert!(lab.inject_pve_fault("guest/220/snapshot-with-memory"));
@@ -152,7 +167,7 @@ async fn a_rollback_needs_power_management_only_if_it_starts_the_guest() {
         &with_memory,
         "started from the snapshot's memory"
     ));
-    assert_eq!(writer.dry_run(&with_memory).await, refused(220));
+    assert_eq!(dry_run_of(&writer, &with_memory).await, refused(220));
 }
 
 #[tokio::test]
@@ -173,7 +188,7 @@ async fn a_rollback_without_a_usable_backup_needs_the_typed_override() {
         let plan = rollback(&inventory, id);
         assert!(has_impact(&plan, reason), "{:?}", plan.impact);
         assert_eq!(
-            plan.typed(),
+            plan.needs().typed,
             format!("lose the data of {}", guest(&inventory, id).name)
         );
     }

@@ -9,11 +9,11 @@ use super::{
 async fn a_stop_overrules_a_shutdown_only_if_its_dialog_said_so() {
     let (_lab, settings, writer) = lab_with(&["guest/215/ignores-shutdown"]).await;
     let before = read_once(&settings).await;
-    let plain = planned(&before, Action::Stop, vm(215)).unwrap();
-    let (plain, _) = writer.preflight(plain).await;
+    let plain = planned(&before, Operation::Guest(GuestOperation::Stop), vm(215)).unwrap();
+    let (plain, _) = preflight(&writer, plain).await;
     assert_eq!(plain.commands, ["qm stop 215   # on wow-prox1"]);
 
-    let shutdown = planned(&before, Action::Shutdown, vm(215)).unwrap();
+    let shutdown = planned(&before, Operation::Guest(GuestOperation::Shutdown), vm(215)).unwrap();
     let stop_meanwhile = async {
         let is_shutting_down = |inventory: &Inventory| {
             let mut tasks = inventory.proxmox.values().flat_map(|state| &state.tasks);
@@ -29,13 +29,13 @@ async fn a_stop_overrules_a_shutdown_only_if_its_dialog_said_so() {
             outcome.contains("nothing was done: a shutdown"),
             "{outcome}"
         );
-        let (as_typed, _) = writer.preflight(typed(&during, "qm stop 215")).await;
+        let (as_typed, _) = preflight(&writer, typed(&during, "qm stop 215")).await;
         assert!(has_impact(&as_typed, "you add --overrule-shutdown 1"));
 
         // The planner knows the task from the inventory, and the preflight from the host.
-        let fresh = planned(&during, Action::Stop, vm(215)).unwrap();
-        let (fresh, _) = writer.preflight(fresh).await;
-        let (stop, dry_run) = writer.preflight(plain).await;
+        let fresh = planned(&during, Operation::Guest(GuestOperation::Stop), vm(215)).unwrap();
+        let (fresh, _) = preflight(&writer, fresh).await;
+        let (stop, dry_run) = preflight(&writer, plain).await;
         assert_eq!(dry_run, DryRun::None);
         for plan in [&fresh, &stop] {
             let command = "qm stop 215 --overrule-shutdown 1   # on wow-prox1";
@@ -62,7 +62,8 @@ async fn a_task_ends_with_the_error_or_the_warning_in_its_log() {
     ])
     .await;
     let inventory = read_once(&settings).await;
-    let start = |object| planned(&inventory, Action::Start, object).unwrap();
+    let start =
+        |object| planned(&inventory, Operation::Guest(GuestOperation::Start), object).unwrap();
     let cases = [
         (
             rollback(&inventory, 212),
@@ -108,7 +109,12 @@ async fn the_shutdown_of_a_container_names_the_stop_that_aborted_it() {
         kind: "lxc".into(),
         ..vm(210)
     };
-    let shutdown = planned(&read_once(&settings).await, Action::Shutdown, container()).unwrap();
+    let shutdown = planned(
+        &read_once(&settings).await,
+        Operation::Guest(GuestOperation::Shutdown),
+        container(),
+    )
+    .unwrap();
     let stop = async {
         let often = ProxmoxSettings {
             every: Duration::from_secs(1),
@@ -124,7 +130,7 @@ async fn the_shutdown_of_a_container_names_the_stop_that_aborted_it() {
         .await;
         confirm_and_execute(
             &writer,
-            planned(&during, Action::Stop, container()).unwrap(),
+            planned(&during, Operation::Guest(GuestOperation::Stop), container()).unwrap(),
         )
         .await
     };

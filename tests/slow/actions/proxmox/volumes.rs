@@ -63,15 +63,16 @@ async fn a_rollback_needs_the_override_for_each_volume_that_the_backup_lacks() {
             "mp0 (/srv/mp0) of 218 apt-cache is not in the snapshot",
         ),
     ] {
-        let (plan, dry_run) = writer.preflight(rollback(&inventory, id)).await;
+        let (plan, dry_run) = preflight(&writer, rollback(&inventory, id)).await;
         assert_eq!((plan.unsaved, dry_run), (unsaved, DryRun::None), "{id}");
         assert!(has_impact(&plan, text), "{:?}", plan.impact);
         assert_eq!(has_impact(&plan, "the rollback resets"), unsaved == lost);
-        assert_eq!(plan.typed().starts_with("lose the data"), unsaved == lost);
+        assert_eq!(
+            plan.needs().typed.starts_with("lose the data"),
+            unsaved == lost
+        );
     }
-    let (plan, _) = writer
-        .preflight(typed(&inventory, "pct rollback 211 pre-upgrade"))
-        .await;
+    let (plan, _) = preflight(&writer, typed(&inventory, "pct rollback 211 pre-upgrade")).await;
     assert_eq!(plan.unsaved, lost);
 
     let evidence = policy_evidence(&inventory);
@@ -88,7 +89,7 @@ async fn a_rollback_needs_the_override_for_each_volume_that_the_backup_lacks() {
     // A backup that cannot be read proves only the root volume of a container.
     assert!(lab.inject_pve_fault("revoke/VM.Backup"));
     for (id, unsaved) in [(212, lost), (221, lost), (219, nothing)] {
-        let (plan, _) = writer.preflight(rollback(&inventory, id)).await;
+        let (plan, _) = preflight(&writer, rollback(&inventory, id)).await;
         assert_eq!(plan.unsaved, unsaved, "{id}");
         assert_eq!(has_impact(&plan, "could not be read"), unsaved == lost);
     }

@@ -5,7 +5,10 @@ use std::panic::AssertUnwindSafe;
 use futures::FutureExt;
 use redbutton::{
     domain::{AppVia, ObjectRef},
-    redbutton::{Action, ArgoWriter, DryRun, Outcome, SyncOptions},
+    redbutton::{
+        ArgoWriter, DryRun, Outcome, SyncOptions,
+        operation::{AppOperation, ObjectOperation, Operation, WorkloadOperation},
+    },
 };
 use serde_json::{Value, json};
 
@@ -22,20 +25,20 @@ const APPLY: SyncOptions = SyncOptions {
     force: false,
     replace: false,
 };
-const SYNC: Action = Action::Sync(APPLY);
-const PRUNE: Action = Action::Sync(SyncOptions {
+const SYNC: Operation = Operation::App(AppOperation::Sync(APPLY));
+const PRUNE: Operation = Operation::App(AppOperation::Sync(SyncOptions {
     prune: true,
     ..APPLY
-});
-const DRY_RUN: Action = Action::Sync(SyncOptions {
+}));
+const DRY_RUN: Operation = Operation::App(AppOperation::Sync(SyncOptions {
     dry_run: true,
     ..APPLY
-});
-const RECREATE: Action = Action::Sync(SyncOptions {
+}));
+const RECREATE: Operation = Operation::App(AppOperation::Sync(SyncOptions {
     force: true,
     replace: true,
     ..APPLY
-});
+}));
 
 #[tokio::test(flavor = "multi_thread")]
 async fn new_commits_through_the_api() {
@@ -94,7 +97,7 @@ async fn operations(via: AppVia) {
     let results = [
         passes(cancelling_keeps_a_failed_operation(user)).await,
         passes(cancelling_starts_no_auto_sync(user)).await,
-        passes(a_sync_that_loses_a_race_says_so(user)).await,
+        passes(a_sync_that_loses_a_race_is_repeated_or_says_so(user)).await,
         passes(a_rollback_restores_the_revisions_of_all_sources(user)).await,
         passes(a_pvc_that_is_recreated_needs_the_override(user)).await,
         passes(an_operation_is_terminated(user)).await,
@@ -199,14 +202,18 @@ async fn auto_sync_is_not_turned_on_after_a_new_commit(user: &mut User<'_>) {
     let app = TestApp::create(user.argo, "turn-on").await;
     app.set_auto_sync(json!({"enabled": false, "prune": true}))
         .await;
-    let dialog = user.open(Action::AutoSync(true), &app).await;
+    let dialog = user
+        .open(Operation::App(AppOperation::AutoSync(true)), &app)
+        .await;
     assert!(!dialog.needs_override(), "{dialog:#?}");
     app.push_removal(PVC_FILE);
     let before = app.protected_fields().await;
     assert_failed(&user.confirm(dialog).await, "changed since it was shown");
     assert_eq!(app.protected_fields().await, before);
 
-    let dialog = user.open(Action::AutoSync(true), &app).await;
+    let dialog = user
+        .open(Operation::App(AppOperation::AutoSync(true)), &app)
+        .await;
     dialog.assert_shows("PersistentVolumeClaim data");
     assert!(dialog.needs_override() && app.has_pvc().await);
     assert_done(&user.confirm(dialog).await, "is on");
@@ -218,9 +225,13 @@ async fn auto_sync_is_not_turned_on_after_a_new_commit(user: &mut User<'_>) {
     assert!(!app.has_pvc().await);
 }
 
-async fn assert_unchanged_by_dialogs(user: &mut User<'_>, app: &TestApp<'_>, verbs: &[Action]) {
+async fn assert_unchanged_by_dialogs(
+    user: &mut User<'_>,
+    app: &TestApp<'_>,
+    operations: &[Operation],
+) {
     let before = app.protected_fields().await;
-    for action in verbs {
+    for action in operations {
         user.open(*action, app).await;
         assert_eq!(app.protected_fields().await, before, "{action:?}");
     }
@@ -234,18 +245,18 @@ async fn cancelling_keeps_a_failed_operation(user: &mut User<'_>) {
         app["operation"].is_null() && app["status"]["operationState"]["phase"] == "Failed"
     })
     .await;
-    let verbs = [
-        Action::Refresh,
-        Action::HardRefresh,
+    let operations = [
+        Operation::App(AppOperation::Refresh),
+        Operation::App(AppOperation::HardRefresh),
         SYNC,
         PRUNE,
         DRY_RUN,
         RECREATE,
-        Action::Rollback(0),
-        Action::AutoSync(true),
-        Action::Delete { alone: false },
+        Operation::App(AppOperation::Rollback(0)),
+        Operation::App(AppOperation::AutoSync(true)),
+        Operation::Object(ObjectOperation::Delete { alone: false }),
     ];
-    assert_unchanged_by_dialogs(user, &app, &verbs).await;
+    assert_unchanged_by_dialogs(user, &app, &operations).await;
 }
 
 /// A refresh would make auto-sync prune the PVC.
@@ -254,15 +265,15 @@ async fn cancelling_starts_no_auto_sync(user: &mut User<'_>) {
     app.set_auto_sync(json!({"prune": true})).await;
     app.refresh().await;
     app.push_removal(PVC_FILE);
-    let verbs = [
-        Action::Refresh,
-        Action::HardRefresh,
+    let operations = [
+        Operation::App(AppOperation::Refresh),
+        Operation::App(AppOperation::HardRefresh),
         SYNC,
         PRUNE,
         DRY_RUN,
-        Action::AutoSync(false),
+        Operation::App(AppOperation::AutoSync(false)),
     ];
-    assert_unchanged_by_dialogs(user, &app, &verbs).await;
+    assert_unchanged_by_dialogs(user, &app, &operations).await;
     assert!(app.has_pvc().await);
 }
 
@@ -270,7 +281,9 @@ async fn a_rollback_restores_the_revisions_of_all_sources(user: &mut User<'_>) {
     let app = TestApp::with_two_sources(user.argo, "rollback").await;
     app.push_setting("2");
     app.deploy().await;
-    let dialog = user.open(Action::Rollback(0), &app).await;
+    let dialog = user
+        .open(Operation::App(AppOperation::Rollback(0)), &app)
+        .await;
     assert!(!dialog.shows("source path was"), "{dialog:#?}");
     // only the API shows the manifests of the old revision
     assert_eq!(dialog.needs_override(), user.api.is_none(), "{dialog:#?}");
@@ -318,8 +331,10 @@ async fn an_operation_is_terminated(user: &mut User<'_>) {
     app.push("config/hook.json", &hook);
     app.start_sync().await;
     app.until("the hook", waits_for("hook")).await;
-    assert_unchanged_by_dialogs(user, &app, &[Action::Terminate]).await;
-    let dialog = user.open(Action::Terminate, &app).await;
+    assert_unchanged_by_dialogs(user, &app, &[Operation::App(AppOperation::Terminate)]).await;
+    let dialog = user
+        .open(Operation::App(AppOperation::Terminate), &app)
+        .await;
     assert_done(&user.confirm(dialog).await, "Operation terminated");
 }
 
@@ -335,8 +350,10 @@ async fn a_prune_that_waits_for_approval_needs_the_override(user: &mut User<'_>)
         .await;
     app.until("the prune", waits_for("pruning confirmation"))
         .await;
-    assert_unchanged_by_dialogs(user, &app, &[Action::ApproveDeletion]).await;
-    let dialog = user.open(Action::ApproveDeletion, &app).await;
+    assert_unchanged_by_dialogs(user, &app, &[Operation::App(AppOperation::ApproveDeletion)]).await;
+    let dialog = user
+        .open(Operation::App(AppOperation::ApproveDeletion), &app)
+        .await;
     assert!(dialog.needs_override() && app.has_pvc().await);
     assert_done(&user.confirm(dialog).await, "1 pruned");
 }
@@ -364,7 +381,9 @@ async fn a_change_that_self_heal_reverts_is_reported(user: &mut User<'_>) {
     app.deploy().await;
     app.set_auto_sync(json!({"selfHeal": true})).await;
     let web = ObjectRef::new("Deployment", "heal", "web");
-    let dialog = user.open_on(Action::Scale(2), &app, web).await;
+    let dialog = user
+        .open_on(Operation::Workload(WorkloadOperation::Scale(2)), &app, web)
+        .await;
     let outcome = user.confirm(dialog).await;
     assert_failed(&outcome, "reverted");
     assert_failed(&outcome, "self-heal");
@@ -388,7 +407,7 @@ async fn a_user_who_may_not_pin_gets_a_checked_sync(user: &mut User<'_>) {
     assert_done(&user.confirm(dialog).await, "not pruned");
 }
 
-async fn a_sync_that_loses_a_race_says_so(user: &mut User<'_>) {
+async fn a_sync_that_loses_a_race_is_repeated_or_says_so(user: &mut User<'_>) {
     // Argo CD's own API takes no precondition.
     if user.api.is_some() {
         return;
@@ -400,7 +419,7 @@ async fn a_sync_that_loses_a_race_says_so(user: &mut User<'_>) {
                 .await;
         }
     };
-    until("a lost race", async || {
+    until("a sync beside other writers", async || {
         let dialog = user.open(SYNC, &app).await;
         if dialog.dry_run != DryRun::Passed {
             return Err(format!("{:?}", dialog.dry_run));
@@ -411,14 +430,13 @@ async fn a_sync_that_loses_a_race_says_so(user: &mut User<'_>) {
             outcome = user.confirm(dialog) => outcome.describe(),
             _ = others => unreachable!(),
         };
-        if !outcome.contains("(422)") {
-            return Err(outcome);
+        if !outcome.starts_with("done") {
+            assert!(
+                outcome.contains("something else wrote to it before each of 20 attempts"),
+                "{outcome}"
+            );
+            assert_eq!(app.protected_fields().await, before);
         }
-        assert!(
-            outcome.contains("it changed right after it was checked"),
-            "{outcome}"
-        );
-        assert_eq!(app.protected_fields().await, before);
         Ok(())
     })
     .await;

@@ -1,12 +1,14 @@
-//! A library client that takes the same steps as the console.
+//! A user who takes the same steps as the console.
 
-use std::{any::Any, time::Duration};
+use std::any::Any;
 
 use redbutton::{
     domain::{AppVia, Key, Kind, ObjectRef, Profile, Time},
     inventory::{Inventory, Update},
     journal::Journal,
-    redbutton::{Action, ArgoWriter, DryRun, Glass, KubeWriter, Outcome, Plan, Preflighted, plan},
+    redbutton::{
+        ArgoWriter, DryRun, OperationPlan, Outcome, Writer, operation::Operation, plan_operation,
+    },
     sources::{argocd, kube},
 };
 use tokio::sync::mpsc;
@@ -15,13 +17,16 @@ use super::{
     app::TestApp,
     server::{ArgoCd, NAMESPACE},
 };
-use crate::real::cluster::until;
+use crate::{
+    real::cluster::until,
+    support::actions::{KubeUser, confirm},
+};
 
 pub struct User<'a> {
     pub argo: &'a ArgoCd,
     /// `None` if actions go through Kubernetes only.
     pub api: Option<ArgoWriter>,
-    kube: KubeWriter,
+    kube: KubeUser,
     inventory: Inventory,
     updates: mpsc::Receiver<Update>,
     _source: Box<dyn Any>,
@@ -30,7 +35,7 @@ pub struct User<'a> {
 /// The contents of the confirmation dialog.
 #[derive(Debug)]
 pub struct Dialog {
-    pub plan: Plan,
+    pub plan: OperationPlan,
     pub dry_run: DryRun,
 }
 
@@ -45,7 +50,7 @@ impl Dialog {
     }
 
     pub fn needs_override(&self) -> bool {
-        self.plan.typed().starts_with("lose the data of")
+        self.plan.needs().typed.starts_with("lose the data of")
     }
 }
 
@@ -61,7 +66,7 @@ impl<'a> User<'a> {
         Self {
             argo,
             api,
-            kube: KubeWriter::connect(&settings).await.unwrap(),
+            kube: KubeUser::connect(argo.cluster.folder.path(), "admin").await,
             inventory: Inventory::new(),
             updates,
             _source: Box::new(kube::follow(settings, tx).unwrap()),
@@ -95,7 +100,7 @@ impl<'a> User<'a> {
     }
 
     /// Opens the dialog of an action on an application.
-    pub async fn open(&mut self, action: Action, app: &TestApp<'_>) -> Dialog {
+    pub async fn open(&mut self, action: Operation, app: &TestApp<'_>) -> Dialog {
         let object = ObjectRef::new("Application", NAMESPACE, &app.name);
         self.open_on(action, app, object).await
     }
@@ -103,18 +108,18 @@ impl<'a> User<'a> {
     /// Opens the dialog of an action on an object of an application.
     pub async fn open_on(
         &mut self,
-        action: Action,
+        action: Operation,
         app: &TestApp<'_>,
         object: ObjectRef,
     ) -> Dialog {
         self.catch_up(app).await;
+        self.kube.operator.snapshot.inventory = self.inventory.clone();
         let profile = Profile::default();
-        let mut next = plan(&self.inventory, &profile, action, &[object], Time::now()).unwrap();
+        let mut next =
+            plan_operation(&self.inventory, &profile, action, &[object], Time::now()).unwrap();
         loop {
-            let (plan, dry_run) = match self.api_for(&next) {
-                Some(api) => api.preflight(next).await,
-                None => self.kube.preflight(next).await,
-            };
+            let writer = self.writer_for(&next);
+            let (plan, dry_run) = self.kube.operator.preflight(writer, next).await;
             match plan.revised(&self.inventory, &profile, Time::now()) {
                 Some(revised) => next = revised,
                 None => return Dialog { plan, dry_run },
@@ -122,28 +127,19 @@ impl<'a> User<'a> {
         }
     }
 
-    fn api_for(&self, plan: &Plan) -> Option<&ArgoWriter> {
-        self.api.as_ref().filter(|_| plan.verb.is_of_apps())
+    fn writer_for(&self, plan: &OperationPlan) -> Writer<'_> {
+        match &self.api {
+            Some(api) if plan.operation.is_for_argocd() => Writer::ArgoCd(api),
+            _ => Writer::Kubernetes(&self.kube.writer),
+        }
     }
 
     /// Types what the dialog asks for, and waits for the outcome.
     pub async fn confirm(&self, Dialog { plan, dry_run }: Dialog) -> Outcome {
-        let (api, typed, shown) = (self.api_for(&plan), plan.typed(), Time::now());
-        let mut glass = Glass::default();
-        let closes = shown + Duration::from_secs(600);
-        glass.smash(&plan.context, "a test", closes).unwrap();
-        let confirmed = Preflighted::new(plan, dry_run, shown)
-            .confirm(&glass, &typed, shown + Duration::from_secs(60))
-            .unwrap();
-        let journal = self.journal();
-        let outcome = match api {
-            Some(api) => api.execute(confirmed, &journal, "tester", &|_| {}).await,
-            None => {
-                let kube = &self.kube;
-                kube.execute(confirmed, &journal, "tester", &|_| {}).await
-            }
-        };
-        outcome.unwrap()
+        let writer = self.writer_for(&plan);
+        let authorized = confirm(plan, dry_run);
+        let operator = &self.kube.operator;
+        operator.execute(writer, authorized, &|_| {}).await.outcome
     }
 
     pub fn journal(&self) -> Journal {
