@@ -6,7 +6,8 @@ use std::{
     process::Command,
 };
 
-const USES: &str = "use redbutton::{domain::Time, journal::Journal, redbutton::*};\n";
+const USES: &str = "use redbutton::redbutton::*;\n";
+const AUTHORIZED: &str = "Authorized<OperationPlan>";
 
 /// Returns the library that Cargo built for this test, or the newest if there are several.
 fn library() -> PathBuf {
@@ -65,38 +66,42 @@ fn errors(program: &str) -> Vec<String> {
     found
 }
 
+/// Returns a function that passes one value of the type `given` to the writer of any server, `times` times.
+fn writes(given: &str, times: usize) -> String {
+    let body = "w.execute(c, e, Some(p), &|_| {}).await.ok();".repeat(times);
+    format!("pub async fn f(w: Writer<'_>, e: &Executor, p: &dyn Planner, c: {given}) {{ {body} }}")
+}
+
 #[test]
 fn confirmation_allows_exactly_one_write() {
-    let once = "pub async fn f(w: KubeWriter, j: Journal, c: Confirmed) { w.execute(c, &j, \"me\", &|_| {}).await.ok(); }";
-    assert_eq!(errors(once), Vec::<String>::new());
-    let twice = "pub async fn f(w: KubeWriter, j: Journal, c: Confirmed) { w.execute(c, &j, \"me\", &|_| {}).await.ok(); w.execute(c, &j, \"me\", &|_| {}).await.ok(); }";
-    assert_eq!(errors(twice), ["E0382"]);
+    let once = writes(AUTHORIZED, 1);
+    assert_eq!(errors(&once), Vec::<String>::new());
+    let twice = writes(AUTHORIZED, 2);
+    assert_eq!(errors(&twice), ["E0382"]);
 }
 
 #[test]
 fn writers_accept_only_confirmed_plans() {
-    for writer in ["KubeWriter", "ArgoWriter", "PveWriter"] {
-        for (given, codes) in [
-            ("Confirmed", &[][..]),
-            ("Preflighted", &["E0308"]),
-            ("Plan", &["E0308"]),
-        ] {
-            let program = format!(
-                "pub async fn f(w: {writer}, j: Journal, c: {given}) {{ w.execute(c, &j, \"me\", &|_| {{}}).await.ok(); }}"
-            );
-            assert_eq!(errors(&program), codes, "{program}");
-        }
+    for (given, codes) in [
+        (AUTHORIZED, &[][..]),
+        ("Change<OperationPlan>", &["E0308"]),
+        ("OperationPlan", &["E0308"]),
+    ] {
+        let program = writes(given, 1);
+        assert_eq!(errors(&program), codes, "{program}");
     }
 }
 
 #[test]
 fn confirmation_cannot_be_constructed_or_cloned_outside_the_crate() {
-    let reads = "pub fn f(c: &Confirmed) -> Time { c.at() }";
-    assert_eq!(errors(reads), Vec::<String>::new());
-    let forges = "pub fn f() -> Confirmed { Confirmed { plan: std::process::abort(), authorized: std::process::abort() } }";
-    let mut codes = errors(forges);
+    let reads = format!("pub fn f(c: &{AUTHORIZED}) -> Tier {{ c.work().tier }}");
+    assert_eq!(errors(&reads), Vec::<String>::new());
+    let forges = format!(
+        "pub fn f(work: OperationPlan) -> {AUTHORIZED} {{ Authorized {{ authorization: std::process::abort(), work }} }}"
+    );
+    let mut codes = errors(&forges);
     codes.dedup();
     assert_eq!(codes, ["E0451"]);
-    let copies = "pub fn f(c: &Confirmed) -> Confirmed { c.clone() }";
-    assert_eq!(errors(copies), ["E0308"]);
+    let copies = format!("pub fn f(c: &{AUTHORIZED}) -> {AUTHORIZED} {{ c.clone() }}");
+    assert_eq!(errors(&copies), ["E0308"]);
 }
