@@ -45,10 +45,7 @@ pub(super) fn find(ctx: &Ctx, runbooks: &Runbooks, words: &str) -> Result<Matche
             present.join("  ").replace('\n', " ")
         })
         .collect();
-    let runbook_lines: Vec<String> = runbooks
-        .iter()
-        .map(|runbook| line(runbooks, runbook))
-        .collect();
+    let runbook_lines: Vec<String> = runbooks.iter().map(line).collect();
     let (progress, unread) = match progress(ctx) {
         Ok(text) => (text, None),
         Err(err) => (String::new(), Some(err)),
@@ -78,9 +75,12 @@ fn progress(ctx: &Ctx) -> Result<String, FileError> {
 }
 
 /// Formats a runbook as one line.
-fn line(all: &Runbooks, runbook: &Runbook) -> String {
-    let why = all.statements(&runbook.id).map_or("", |all| &all.why.text);
-    let parts = [&plain(&runbook.title), &plain(why), &runbook.seen.join(" ")];
+fn line(runbook: &Runbook) -> String {
+    let parts = [
+        &plain(&runbook.title),
+        &plain(&runbook.why.text),
+        &runbook.seen.join(" "),
+    ];
     format!("{}: {}", runbook.id, parts.map(String::as_str).join(" · ")).replace('\n', " ")
 }
 

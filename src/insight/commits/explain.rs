@@ -342,11 +342,9 @@ impl SyncDefect {
             (self.replaces_cause || VAGUE.contains(&&*cause.id)) && cause.id != self.cause,
         );
         if let Some(runbook) = runbooks.get(self.cause).filter(|_| is_vague) {
-            (cause.id, cause.runbook, cause.why) = (
-                runbook.cause.clone(),
-                runbook.id.clone(),
-                runbook.why.clone(),
-            );
+            cause.id = runbook.cause.clone();
+            cause.runbook = runbook.id.clone();
+            cause.why.clone_from(&runbook.why.text);
             cause.seen.clear();
         }
         let first = match &self.repair {

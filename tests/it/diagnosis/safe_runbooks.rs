@@ -25,7 +25,10 @@ fn assert_no_step(is_rejected: impl Fn(&str) -> bool) {
     let steps = runbooks()
         .iter()
         .flat_map(|runbook| runbook.fix.iter().chain(&runbook.glass));
-    let rejected: Vec<_> = steps.filter(|step| is_rejected(step)).collect();
+    let rejected: Vec<_> = steps
+        .map(ToString::to_string)
+        .filter(|step| is_rejected(step))
+        .collect();
     assert!(rejected.is_empty(), "{rejected:#?}");
 }
 
@@ -46,7 +49,12 @@ fn a_runbook_with_patterns_starts_with_a_safe_step() {
         .iter()
         .filter(|runbook| !runbook.patterns.is_empty());
     let risky: Vec<_> = matched
-        .filter(|runbook| runbook.fix.first().is_some_and(|step| has_warning(step)))
+        .filter(|runbook| {
+            runbook
+                .fix
+                .first()
+                .is_some_and(|step| !step.risks.is_empty())
+        })
         .map(|runbook| &runbook.id)
         .collect();
     assert!(risky.is_empty(), "{risky:?}");

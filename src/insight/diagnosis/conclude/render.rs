@@ -15,7 +15,7 @@ use crate::{
                 placeholders,
             },
             logs::gist::gist,
-            runbook::{statement::Statements, template::fill},
+            runbook::template::fill,
         },
         incidents::{is_known_cause, says_why},
     },
@@ -31,12 +31,12 @@ const MAX_TITLE_CHARS: usize = 280;
 const MAX_ERROR_CHARS: usize = 150;
 
 pub(super) fn cause(cx: &Context<'_>, finding: &Finding) -> Cause {
-    let (case, blank, none) = (&cx.case, Runbook::default(), Statements::default());
+    let case = &cx.case;
+    let blank = Runbook::default();
     let runbook = case.runbooks.get(&finding.runbook).unwrap_or(&blank);
-    let statements = case.runbooks.statements(&finding.runbook).unwrap_or(&none);
     Cause {
-        fix: fix(cx, finding, runbook, statements),
-        why: fill(&statements.why.text, &finding.facts),
+        fix: fix(cx, finding, runbook),
+        why: fill(&runbook.why.text, &finding.facts),
         seen: runbook.seen.clone(),
         ..headline(case, finding)
     }
@@ -176,12 +176,12 @@ fn qualify_container(mut facts: Facts) -> Facts {
 
 /// Builds the fix. Its steps name the workload, as the title does, and its commands name the object
 /// itself.
-fn fix(cx: &Context<'_>, finding: &Finding, runbook: &Runbook, statements: &Statements) -> Fix {
+fn fix(cx: &Context<'_>, finding: &Finding, runbook: &Runbook) -> Fix {
     let (facts, display_facts) = (
         &finding.facts,
         shorten_errors(title_facts(&cx.case, finding)),
     );
-    let mut steps = sentences(cx, finding, &statements.fix, &display_facts);
+    let mut steps = sentences(cx, finding, &runbook.fix, &display_facts);
     let is_specific = !steps.is_empty();
     if let Some(meant) = facts.get("intended_object") {
         steps.insert(
@@ -223,7 +223,7 @@ fn fix(cx: &Context<'_>, finding: &Finding, runbook: &Runbook, statements: &Stat
             "Commit and push, then let Argo CD sync {app}. It renders {path}"
         ));
     }
-    let manual = commands(cx, finding, &statements.glass).into_iter();
+    let manual = commands(cx, finding, &runbook.glass).into_iter();
     steps.extend(manual.map(|command| format!("Break-glass: {command}")));
     let fix = Fix {
         summary,

@@ -42,13 +42,13 @@ pub(super) fn sentences(
 
 /// Whether a step of the finding's runbook applies.
 pub(super) fn has_any(cx: &Context<'_>, finding: &Finding) -> bool {
-    let Some(statements) = cx.case.runbooks.statements(&finding.runbook) else {
+    let Some(runbook) = cx.case.runbooks.get(&finding.runbook) else {
         return false;
     };
     let facts = super::render::title_facts(&cx.case, finding);
-    let mut steps = statements.fix.iter();
+    let mut steps = runbook.fix.iter();
     steps.any(|step| render(cx, finding, step, &facts, fill_step).is_some())
-        || !commands(cx, finding, &statements.glass).is_empty()
+        || !commands(cx, finding, &runbook.glass).is_empty()
 }
 
 /// Returns the commands that verify a fix.

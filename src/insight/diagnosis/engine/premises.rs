@@ -46,8 +46,8 @@ impl Context<'_> {
 
     /// Adds the finding of a rule, unless the premise of its runbook is false.
     pub(crate) fn add(&mut self, mut finding: Finding) {
-        if let Some(statements) = self.case.runbooks.statements(&finding.runbook) {
-            let Some(premise) = self.check_premise(&statements.why.premise, &finding) else {
+        if let Some(runbook) = self.case.runbooks.get(&finding.runbook) {
+            let Some(premise) = self.check_premise(&runbook.why.premise, &finding) else {
                 return;
             };
             finding.facts.extend(premise.captured);

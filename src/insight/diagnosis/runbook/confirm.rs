@@ -100,7 +100,11 @@ pub(crate) fn is_fact(name: &str) -> bool {
 }
 
 /// Whether a condition tells this cause from others. One that only captures a field does not.
-fn can_refute(Condition { fact, expression }: &Condition) -> bool {
+fn can_refute(
+    Condition {
+        fact, expression, ..
+    }: &Condition,
+) -> bool {
     let only_captures = fact.contains('.') && expression.text().ends_with(">.+))$");
     !SCOPE_FACTS.contains(&fact.as_str()) && !only_captures
 }

@@ -13,7 +13,7 @@ use crate::insight::diagnosis::{
         confirm::{self, Confirmation},
         edit::DeclaredEdit,
         premise::{Condition, Premise},
-        statement::{Clause, with_clauses},
+        statement::Statement,
         step_entry::{ConditionTable, StepEntry},
         template::is_placeholder,
     },
@@ -223,19 +223,6 @@ fn parse(
     Ok(out)
 }
 
-fn premise_clauses<'a>(
-    when: &'a ConditionTable,
-    unless: &'a ConditionTable,
-) -> impl Iterator<Item = Clause<'a>> {
-    let when = when
-        .iter()
-        .map(|(fact, text)| Clause::When(fact, text.get_ref()));
-    let unless = unless
-        .iter()
-        .map(|(fact, text)| Clause::Unless(fact, text.get_ref()));
-    when.chain(unless)
-}
-
 /// Validates a regex.
 fn check(text: &str) -> Result<(), RegexError> {
     regex_syntax::parse(text).map_err(Box::new)?;
@@ -387,15 +374,18 @@ impl Reader<'_> {
         })
     }
 
-    fn steps(&self, steps: &[StepEntry]) -> Result<Vec<String>, RunbookError> {
-        let step = |StepEntry(step): &StepEntry| {
-            self.premise(&step.when, &step.unless)?;
-            let clauses = premise_clauses(&step.when, &step.unless)
-                .chain(step.loses.as_deref().map(Clause::Loses))
-                .chain(step.exposes.as_deref().map(Clause::Exposes));
-            Ok(with_clauses(&step.text, clauses))
-        };
-        steps.iter().map(step).collect()
+    fn steps(&self, entries: Vec<StepEntry>) -> Result<Vec<Statement>, RunbookError> {
+        let mut steps = Vec::with_capacity(entries.len());
+        for StepEntry(step) in entries {
+            let loses = step.loses.map(|data| format!("can lose {data}"));
+            let exposes = step.exposes.map(|access| format!("exposes {access}"));
+            steps.push(Statement {
+                premise: self.premise(&step.when, &step.unless)?,
+                text: step.text,
+                risks: loses.into_iter().chain(exposes).collect(),
+            });
+        }
+        Ok(steps)
     }
 
     /// Builds a pattern. `confidence` and `confirm` are the runbook's defaults, and `shared` is its
@@ -448,7 +438,11 @@ impl Reader<'_> {
             cause: entry.cause.unwrap_or_else(|| id.clone()).into(),
             id: id.into(),
             title: entry.title.into_inner(),
-            why: with_clauses(&entry.why, premise_clauses(&entry.when, &entry.unless)),
+            why: Statement {
+                text: entry.why,
+                premise,
+                risks: Vec::new(),
+            },
             applies: entry.applies.into_iter().map(Into::into).collect(),
             confidence,
             object: entry.object,
@@ -459,8 +453,8 @@ impl Reader<'_> {
                 RawVia::Ansible => Via::Ansible,
                 RawVia::BreakGlass => Via::BreakGlass,
             },
-            fix: self.steps(&entry.fix)?,
-            glass: self.steps(&entry.glass)?,
+            fix: self.steps(entry.fix)?,
+            glass: self.steps(entry.glass)?,
             verify: entry.verify,
             patterns,
             seen: entry.seen,

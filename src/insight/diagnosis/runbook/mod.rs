@@ -12,7 +12,7 @@ mod step_entry;
 pub(crate) mod template;
 pub(crate) mod topics;
 
-use std::{collections::BTreeMap, sync::OnceLock};
+use std::collections::BTreeMap;
 
 use crate::{
     domain::Text,
@@ -22,13 +22,10 @@ use confirm::Confirmation;
 use edit::DeclaredEdit;
 use load::ParsedRunbook;
 use prefilter::Prefilter;
-use statement::Statements;
+use statement::Statement;
 use template::Facts;
 
 /// A runbook: the patterns that identify a cause, and the steps to fix it.
-///
-/// The premise and the risks of a step follow its text on indented lines, and so does the premise of
-/// the cause in `why`.
 #[derive(Clone, Debug, Default)]
 pub struct Runbook {
     /// Unique id. A later runbook with the same id replaces this one.
@@ -37,8 +34,8 @@ pub struct Runbook {
     pub cause: Text,
     /// One-line title with placeholders.
     pub title: String,
-    /// Explanation of how the cause produces the symptoms.
-    pub why: String,
+    /// Explanation of how the cause produces the symptoms. Its premise is that of the cause.
+    pub why: Statement,
     /// Kinds that it applies to; empty means all.
     pub applies: Vec<Text>,
     /// Confidence of a match, from 0 to 1.
@@ -53,9 +50,9 @@ pub struct Runbook {
     /// The preferred way to apply the fix.
     pub via: Via,
     /// Steps of the preferred fix.
-    pub fix: Vec<String>,
+    pub fix: Vec<Statement>,
     /// Manual break-glass steps, for emergencies.
-    pub glass: Vec<String>,
+    pub glass: Vec<Statement>,
     /// Commands that verify the fix.
     pub verify: Vec<String>,
     /// Patterns that identify the cause.
@@ -91,8 +88,6 @@ pub const LOG_TOPICS: [&str; 4] = ["log:app", "log:driver", "log:importer", "log
 pub struct Runbooks {
     all: Vec<Runbook>,
     by_id: BTreeMap<Text, usize>,
-    /// The statements of each runbook, parsed on first use.
-    statements: Vec<OnceLock<Box<Statements>>>,
     /// Runbook index and pattern index of each regex in the prefilter.
     indices: Vec<(usize, usize)>,
     /// Whether each pattern applies to log lines.
@@ -129,7 +124,6 @@ impl Runbooks {
                 out.all.push(runbook);
             }
         }
-        out.statements.resize_with(out.all.len(), OnceLock::new);
         let mut texts = Vec::new();
         for (index, runbook) in out.all.iter().enumerate() {
             for (nth, pattern) in runbook.patterns.iter().enumerate() {
@@ -159,13 +153,6 @@ impl Runbooks {
     /// Returns the edits that the runbook with this id declares.
     pub(crate) fn edits(&self, id: &str) -> &[DeclaredEdit] {
         self.edits.get(id).map_or(&[], Vec::as_slice)
-    }
-
-    /// Returns the explanation and the steps of the runbook with this id.
-    pub(crate) fn statements(&self, id: &str) -> Option<&Statements> {
-        let index = *self.by_id.get(id)?;
-        let parse = || Box::new(Statements::of(&self.all[index]));
-        Some(self.statements[index].get_or_init(parse).as_ref())
     }
 
     /// Does the work that the first match would otherwise begin with.

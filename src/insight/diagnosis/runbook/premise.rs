@@ -1,11 +1,15 @@
 //! Premises: the `when` and `unless` conditions of a cause or a step.
 
+use std::fmt;
+
 use crate::insight::diagnosis::{Facts, LazyRegex};
 
 /// A fact, and a regex for its whole value.
 #[derive(Clone, Debug)]
 pub(crate) struct Condition {
     pub fact: String,
+    /// The regex as the runbook has it, without anchors.
+    source: String,
     pub expression: LazyRegex,
 }
 
@@ -13,8 +17,15 @@ impl Condition {
     pub(super) fn new(fact: &str, expression: &str) -> Self {
         Self {
             fact: fact.into(),
+            source: expression.into(),
             expression: LazyRegex::new(format!("^(?s:{expression})$")),
         }
+    }
+}
+
+impl fmt::Display for Condition {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} matches {}", self.fact, self.source)
     }
 }
 
