@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::domain::{Text, Time};
+use crate::domain::{PveGap, Text, Time};
 
 /// The type of a guest: LXC container or QEMU VM.
 #[derive(
@@ -379,7 +379,7 @@ pub struct PveState {
     /// Other data that could not be read in this poll, each with the server's error message and a
     /// hint on what to check.
     #[serde(default)]
-    pub gaps: Vec<Text>,
+    pub gaps: Vec<PveGap>,
 }
 
 #[cfg(test)]

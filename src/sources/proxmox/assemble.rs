@@ -180,11 +180,11 @@ fn mark_offline_storages(state: &mut PveState, parts: &Schedule) {
         let error = parts.error(&Part::storage(storage));
         if let Some(reason) = error.and_then(|err| offline_reason(storage, err)) {
             (storage.active, storage.used, storage.total) = (Some(false), None, None);
-            let (storage, reason) = (&*storage, Masked::message(reason));
-            let reason = &*reason;
-            state
-                .gaps
-                .push(PveGap::OfflineStorage { storage, reason }.text());
+            state.gaps.push(PveGap::OfflineStorage {
+                name: storage.name.clone(),
+                node: storage.node.clone(),
+                reason: Text::from(&*Masked::message(reason)),
+            });
         }
     }
 }
@@ -237,14 +237,12 @@ pub(super) fn add_failures(state: &mut PveState, parts: &Schedule) -> Vec<Text> 
     }
     let mut timeouts = Vec::new();
     for ((reason, is_timeout), named) in by_reason {
-        let (parts, reason) = (
-            join_truncated(&named, NAMED_PARTS),
-            Masked::message(&reason),
-        );
-        let (parts, reason) = (parts.as_str(), &*reason);
-        let gap = PveGap::Failed { parts, reason }.text();
+        let gap = PveGap::Failed {
+            parts: join_truncated(&named, NAMED_PARTS).into(),
+            reason: Text::from(&*Masked::message(&reason)),
+        };
         if is_timeout {
-            timeouts.push(gap.clone());
+            timeouts.push(gap.to_string().into());
         }
         state.gaps.push(gap);
     }
@@ -265,6 +263,6 @@ pub(super) fn add_awaited(state: &mut PveState, parts: &Schedule) {
     let awaited: Vec<String> = distinct(parts.awaited().map(Part::describe)).collect();
     if !awaited.is_empty() {
         let named = join_truncated(&awaited, NAMED_PARTS);
-        state.gaps.push(PveGap::StillReading(&named).text());
+        state.gaps.push(PveGap::StillReading(named.into()));
     }
 }

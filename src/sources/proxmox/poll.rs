@@ -60,8 +60,10 @@ pub(super) async fn poll(client: &Client) -> Result<Polled, PveError> {
     state.missing = privileges::missing(&permissions, &state);
     for node in state.nodes.iter().filter(|node| node.status == "offline") {
         let own = state.guests.iter().filter(|guest| guest.node == node.name);
-        let (node, guests) = (&*node.name, own.count());
-        state.gaps.push(PveGap::OfflineHost { node, guests }.text());
+        state.gaps.push(PveGap::OfflineHost {
+            node: node.name.clone(),
+            guests: own.count(),
+        });
     }
     Ok(Polled {
         state,
@@ -80,10 +82,12 @@ async fn add_tasks_of_nodes(client: &Client, state: &mut PveState, timeouts: &mu
         match client.get_cached(&path).await {
             Ok(rows) => state.tasks.extend(translate::tasks(client.name(), &rows)),
             Err(err) => {
-                let reason = &err.with_hint();
-                let gap = PveGap::Tasks { node, reason }.text();
+                let gap = PveGap::Tasks {
+                    node: node.clone(),
+                    reason: err.with_hint().into(),
+                };
                 if err.is_timeout() {
-                    timeouts.push(gap.clone());
+                    timeouts.push(gap.to_string().into());
                 }
                 state.gaps.push(gap);
             }

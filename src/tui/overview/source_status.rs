@@ -271,7 +271,7 @@ mod tests {
                 missing("VM.Audit", "/vms", "no guest is shown"),
                 missing("Sys.Audit", "/nodes", "the host's load is hidden"),
             ],
-            gaps: vec!["wow-prox2 is offline".into()],
+            gaps: vec![crate::domain::PveGap::Other("wow-prox2 is offline".into())],
             ..PveState::default()
         };
         let limited = SourceState::Limited {

@@ -133,7 +133,7 @@ fn check_proxmox_gaps(
         let advice = "check the named host; this is not caused by a missing privilege";
         checklist.warn(
             &format!("{name}: {gap}"),
-            unless_timed_out(inventory, gap, advice),
+            unless_timed_out(inventory, &gap.to_string(), advice),
         );
     }
 }

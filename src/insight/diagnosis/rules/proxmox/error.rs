@@ -53,7 +53,7 @@ fn signal(object: &ObjectRef, error: &PveError<'_>) -> Signal {
 #[cfg(test)]
 mod tests {
     use crate::{
-        domain::{PveStorage, PveTask},
+        domain::{PveGap, PveStorage, PveTask},
         insight::diagnosis::{
             Cause,
             rules::proxmox::guest::tests::{container, diagnosed, state},
@@ -63,11 +63,11 @@ mod tests {
     /// Returns the first cause of a host whose storage of this type is not active.
     fn offline(kind: &str, reason: &str) -> Cause {
         let mut state = state(container("running"));
-        state.gaps = vec![
-            format!("storage tank is offline on pve1: {reason}")
-                .as_str()
-                .into(),
-        ];
+        state.gaps = vec![PveGap::OfflineStorage {
+            name: "tank".into(),
+            node: "pve1".into(),
+            reason: reason.into(),
+        }];
         state.storages = vec![PveStorage {
             node: "pve1".into(),
             name: "tank".into(),
