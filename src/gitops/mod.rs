@@ -32,9 +32,10 @@ mod tests;
 
 pub(crate) use cache::{BuildCache, without_schemas};
 pub(crate) use charts::{CacheMode, ChartCache};
-pub(crate) use deployed::{Overlays, Release, Releases, Unrendered};
+pub(crate) use deployed::{DeployedDirectory, Rendered, Unrendered};
 pub(crate) use error::SourceError;
 pub(crate) use hydrate::{HelmError, run_helm};
+pub(crate) use kustomize::is_file as is_kustomization;
 pub(crate) use patch::build::{deployed_manifest, locate, patch};
 pub(crate) use patch::compare::merge_key;
 pub(crate) use patch::diff::{diff_of, inspect};

@@ -1,8 +1,8 @@
 //! Renders everything that a directory deploys, for the policy checks.
 
-mod overlays;
-mod releases;
+mod directory;
+mod rendered;
 
-pub(crate) use overlays::Overlays;
-pub(super) use releases::line_in_template;
-pub(crate) use releases::{Release, Releases, Unrendered};
+pub(crate) use directory::{DeployedDirectory, Unrendered};
+pub(crate) use rendered::Rendered;
+pub(super) use rendered::line_in_template;

@@ -4,7 +4,7 @@ use std::{fs, path::Path, process::Command};
 
 use serde_json::Value;
 
-use super::chart::{Chart, Opened, ReleaseDeclaration};
+use super::chart::{Chart, ReleaseDeclaration};
 use crate::{
     domain::{
         CompactSort,
@@ -13,12 +13,8 @@ use crate::{
     gitops::{
         charts::{LastRun, Output},
         error::SourceError,
-        repository::{
-            checkout::Checkout,
-            checkouts::Checkouts,
-            draft::{Draft, child, parent},
-        },
-        source::{application::AppSource, rendering::Rendering, target::kind, tool},
+        repository::draft::{Draft, child, parent},
+        source::{rendering::Rendering, target::kind, tool},
     },
 };
 
@@ -69,23 +65,7 @@ impl Chart {
         Ok(self.template(draft)?.rendering.objects)
     }
 
-    /// Renders a source of an Application once. Each object comes with its template or else the
-    /// values file, if `checkout` has either.
-    pub(in crate::gitops) fn render_source(
-        checkouts: &Checkouts,
-        checkout: &Checkout,
-        application: &Value,
-        source: &AppSource,
-    ) -> Result<Vec<(Value, Option<String>)>, SourceError> {
-        let Opened { chart, draft, .. } = if source.chart().is_some() {
-            Self::in_cache(checkouts, application, source)?
-        } else {
-            let home = checkouts.draft(checkout.clone(), application);
-            Self::in_git(checkouts, home, source, None)?
-        };
-        chart.with_templates(&draft)
-    }
-
+    /// Renders the chart once. Each object comes with its template or else the values file, if the checkout has either.
     pub(super) fn with_templates(
         &self,
         draft: &Draft,

@@ -16,7 +16,8 @@ use crate::{
 
 const FILE_NAMES: [&str; 3] = ["kustomization.yaml", "kustomization.yml", "Kustomization"];
 
-pub(in crate::gitops) fn is_file(path: &str) -> bool {
+/// Whether a file is a kustomization, by its name.
+pub(crate) fn is_file(path: &str) -> bool {
     FILE_NAMES.contains(&file_name(path))
 }
 

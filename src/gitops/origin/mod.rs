@@ -3,4 +3,4 @@
 mod find;
 mod open;
 
-pub(super) use open::{Origin, open, open_in};
+pub(super) use open::{Origin, open, open_in, tool_for};

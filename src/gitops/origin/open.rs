@@ -87,8 +87,27 @@ pub(in crate::gitops) fn open(
     Ok(origin)
 }
 
-/// Opens a source with the tool that Argo CD chooses: the one that the source configures, or else
-/// the one whose files are in its directory.
+/// Returns the tool that Argo CD chooses for a source without a plugin: the one that the source configures,
+/// or else the one whose files are in its directory.
+pub(in crate::gitops) fn tool_for(draft: &Draft, source: &AppSource, dir: &str) -> PluginTool {
+    let options = &source.spec["directory"];
+    let is_directory = options["recurse"] == true
+        || !text(&options["include"]).is_empty()
+        || !text(&options["exclude"]).is_empty();
+    if source.spec["helm"].is_object() {
+        PluginTool::Helm
+    } else if is_directory {
+        PluginTool::Manifests
+    } else if kustomize::file_in(draft, dir).is_some() {
+        PluginTool::Kustomize
+    } else if draft.is_file(&child(dir, "Chart.yaml")) {
+        PluginTool::Helm
+    } else {
+        PluginTool::Manifests
+    }
+}
+
+/// Opens a source with the tool that Argo CD chooses.
 pub(in crate::gitops) fn open_in(
     checkouts: &Checkouts,
     draft: Draft,
@@ -108,21 +127,16 @@ pub(in crate::gitops) fn open_in(
     if spec["plugin"].is_object() {
         return through_plugin(checkouts, draft, source, dir);
     }
-    let options = &spec["directory"];
-    let is_directory = options["recurse"] == true
-        || !text(&options["include"]).is_empty()
-        || !text(&options["exclude"]).is_empty();
-    let is_kustomization = kustomize::file_in(&draft, &dir).is_some();
-    let is_chart = !is_kustomization && draft.is_file(&child(&dir, "Chart.yaml"));
-    if spec["helm"].is_object() || (is_chart && !is_directory) {
-        return Chart::in_git(checkouts, draft, source, None).map(Origin::from);
-    }
-    let manifests = if is_kustomization && !is_directory {
-        let overrides = Some(source.field.clone().keys(&["kustomize"]));
-        Manifests::Kustomization { dir, overrides }
-    } else {
-        let options = options.clone();
-        Manifests::Directory { dir, options }
+    let manifests = match tool_for(&draft, source, &dir) {
+        PluginTool::Helm => return Chart::in_git(checkouts, draft, source, None).map(Origin::from),
+        PluginTool::Kustomize => {
+            let overrides = Some(source.field.clone().keys(&["kustomize"]));
+            Manifests::Kustomization { dir, overrides }
+        }
+        PluginTool::Manifests => {
+            let options = spec["directory"].clone();
+            Manifests::Directory { dir, options }
+        }
     };
     Ok(Origin {
         draft,

@@ -2,13 +2,10 @@
 
 use std::path::{Path, PathBuf};
 
-use super::{
-    Manifests,
-    manifest::{Manifest, Renderer},
-};
+use super::Manifests;
 use crate::{
     domain::CompactSort,
-    gitops::{Overlays, Release, Releases, Unrendered, comparison::DeployedPaths},
+    gitops::{DeployedDirectory, comparison::DeployedPaths},
 };
 
 /// The most levels of Applications whose charts render further Applications.
@@ -28,12 +25,6 @@ impl ChartDir {
         let dirs = ["templates", "charts", "crds"];
         inside.is_ok_and(|inside| dirs.iter().any(|dir| inside.starts_with(dir)))
     }
-}
-
-/// A rendered chart, and the position of its Application among the manifests.
-pub(super) struct Rendered {
-    pub release: Release,
-    pub application: Option<usize>,
 }
 
 impl Manifests {
@@ -62,11 +53,18 @@ impl Manifests {
         }
     }
 
+    pub(super) fn chart_paths(&self) -> Vec<String> {
+        self.charts.iter().map(|chart| chart.path.clone()).collect()
+    }
+
     /// Renders the charts of the Applications, and then every other chart with its own values.
-    pub(super) fn render_charts(&mut self, overlays: &Overlays, deployed: Option<&DeployedPaths>) {
-        let paths: Vec<String> = self.charts.iter().map(|chart| chart.path.clone()).collect();
-        let mut releases = Releases::new(overlays, &paths);
-        let mut next = self.render_applications(&mut releases, 0);
+    pub(super) fn render_charts(
+        &mut self,
+        directory: &mut DeployedDirectory,
+        deployed: Option<&DeployedPaths>,
+    ) {
+        let paths = self.chart_paths();
+        let mut next = self.render_applications(directory, 0);
         for has_applications in [true, false] {
             for (index, path) in paths.iter().enumerate() {
                 if !self.charts[index].has_applications
@@ -76,17 +74,17 @@ impl Manifests {
                     continue;
                 }
                 if self.charts[index].has_applications == has_applications
-                    && let Some(result) = releases.with_defaults(path)
+                    && let Some(result) = directory.chart_with_defaults(path)
                 {
-                    self.add_release(result, None);
-                    next = self.render_applications(&mut releases, next);
+                    self.add_output(result, None);
+                    next = self.render_applications(directory, next);
                 }
             }
         }
     }
 
     /// Renders the charts of the Applications from the manifest `next` on. Returns where it stopped.
-    fn render_applications(&mut self, releases: &mut Releases<'_>, mut next: usize) -> usize {
+    fn render_applications(&mut self, directory: &mut DeployedDirectory, mut next: usize) -> usize {
         for _ in 0..MAX_LEVELS {
             let level = next..self.all.len();
             next = level.end;
@@ -94,31 +92,11 @@ impl Manifests {
                 if self.all[index].text("/kind") != "Application" {
                     continue;
                 }
-                for result in releases.of_application(&self.all[index].value) {
-                    self.add_release(result, Some(index));
+                for result in directory.charts_of(&self.all[index].value) {
+                    self.add_output(result, Some(index));
                 }
             }
         }
         next
-    }
-
-    fn add_release(&mut self, result: Result<Release, Unrendered>, application: Option<usize>) {
-        let release = match result {
-            Ok(release) => release,
-            Err(Unrendered { chart, reason }) => return self.skip(&chart, reason),
-        };
-        let destination = application.map(|at| self.all[at].text("/spec/destination/namespace"));
-        let namespace = destination.unwrap_or_default().to_owned();
-        for mut manifest in Manifest::all_in(&release.chart, &release.objects) {
-            manifest.renderer = Some(Renderer::Chart(self.releases.len()));
-            if !namespace.is_empty() {
-                manifest.default_namespace(&namespace);
-            }
-            self.all.push(manifest);
-        }
-        self.releases.push(Rendered {
-            release,
-            application,
-        });
     }
 }

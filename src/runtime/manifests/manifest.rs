@@ -17,15 +17,8 @@ pub(super) struct Manifest {
     pub document: usize,
     /// Its position in that document, if the document is a list.
     pub item: Option<usize>,
-    /// `None` if it is applied as it is written.
-    pub renderer: Option<Renderer>,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Renderer {
-    Kustomization,
-    /// A chart, by the position of its release.
-    Chart(usize),
+    /// The position of the output that it is part of. `None` if it is applied as it is written.
+    pub output: Option<usize>,
 }
 
 impl Manifest {
@@ -44,7 +37,7 @@ impl Manifest {
                         file: file.into(),
                         document,
                         item,
-                        renderer: None,
+                        output: None,
                     });
                 }
             };

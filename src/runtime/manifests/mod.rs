@@ -19,8 +19,8 @@ use crate::{
     config::chart_cache,
     domain::{edit::FieldPath, fate::is_skipped},
     gitops::{
-        CacheMode, ChartCache, Checkouts, Defect, Overlays, comparison::DeployedPaths,
-        header_defect, mistyped_in, without_schemas,
+        CacheMode, ChartCache, Checkouts, Defect, DeployedDirectory, Rendered, Unrendered,
+        comparison::DeployedPaths, header_defect, is_kustomization, mistyped_in, without_schemas,
     },
     inventory::Inventory,
     sources::{
@@ -29,8 +29,8 @@ use crate::{
     },
     yaml::{self, edit::Lines},
 };
-use charts::{ChartDir, Rendered};
-use manifest::{Manifest, Renderer};
+use charts::ChartDir;
+use manifest::Manifest;
 
 pub(crate) use checkouts::checkouts_of;
 pub(crate) use policy::{Located, Source, judge_all};
@@ -42,9 +42,9 @@ pub(crate) struct Manifests {
     texts: BTreeMap<String, String>,
     /// The index of each file with plain manifests, which is built for its first finding.
     lines: BTreeMap<String, OnceCell<Lines>>,
-    overlays: Option<Overlays>,
+    directory: Option<DeployedDirectory>,
     charts: Vec<ChartDir>,
-    releases: Vec<Rendered>,
+    outputs: Vec<Output>,
     all: Vec<Manifest>,
     /// What could not be read or rendered.
     skipped: Vec<Skipped>,
@@ -52,6 +52,13 @@ pub(crate) struct Manifests {
     undeployed: BTreeSet<String>,
     /// The files that are not valid manifests. A patch need not be one.
     defects: Vec<Defect>,
+}
+
+/// The output of a kustomization or a chart.
+struct Output {
+    rendered: Rendered,
+    /// The position of a chart's Application among the manifests.
+    application: Option<usize>,
 }
 
 /// Reads a dump. If it is a checkout, its objects are the rendered manifests.
@@ -115,9 +122,9 @@ impl Manifests {
             root: path.into(),
             texts,
             lines: BTreeMap::new(),
-            overlays: None,
+            directory: None,
             charts: Vec::new(),
-            releases: Vec::new(),
+            outputs: Vec::new(),
             all: Vec::new(),
             skipped,
             undeployed: BTreeSet::new(),
@@ -125,10 +132,7 @@ impl Manifests {
         };
         checkout.take_charts();
         let has_charts = !checkout.charts.is_empty();
-        let is_kustomized = checkout
-            .texts
-            .keys()
-            .any(|file| Overlays::is_kustomization(file));
+        let is_kustomized = checkout.texts.keys().any(|file| is_kustomization(file));
         checkout.parse_files();
         // A repository often has a few manifests that were exported from a cluster.
         let applied = checkout
@@ -183,7 +187,7 @@ impl Manifests {
     fn parse_files(&mut self) {
         for (file, text) in &self.texts {
             // Other programs' files need not be valid YAML.
-            if Overlays::is_kustomization(file) {
+            if is_kustomization(file) {
                 continue;
             }
             // The reader of dumps leaves out the parts of a file that it does not take for manifests.
@@ -231,8 +235,7 @@ impl Manifests {
                 self.all.clear();
                 self.skip("", "kustomizations are rendered only in a directory".into());
             }
-            let charts = self.charts.iter().map(|chart| chart.path.clone());
-            for chart in charts.collect::<Vec<_>>() {
+            for chart in self.chart_paths() {
                 self.skip(
                     &chart,
                     "a Helm chart, which is rendered only in a directory".into(),
@@ -252,40 +255,52 @@ impl Manifests {
                 ..Checkouts::default()
             },
         );
-        let overlays = Overlays::render(
-            &dir,
-            self.texts.keys().map(String::as_str),
-            &cache,
-            deployed.as_ref().map(|paths| &paths.sources),
-        );
+        let mut directory = DeployedDirectory::new(&dir, &self.chart_paths(), cache);
+        let sources = deployed.as_ref().map(|paths| &paths.sources);
+        let kustomizations = directory.kustomizations(self.texts.keys(), sources);
         if let Some(deployed) = &deployed {
             self.keep_deployed(deployed);
         }
-        self.all.retain(|manifest| !overlays.uses(&manifest.file));
-        // What kustomize has taken is a patch, or is in its output.
-        let rendered: Vec<String> = overlays
-            .rendered
-            .iter()
-            .flat_map(|overlay| &overlay.objects)
-            .filter_map(|object| Some(header_defect(object)?.1))
-            .collect();
-        self.defects.retain(|defect| {
-            !overlays.uses(&defect.file)
-                || !overlays.incomplete.is_empty()
-                || rendered.contains(&defect.message)
+        self.all.retain(|manifest| !directory.uses(&manifest.file));
+        // A file that kustomize has accepted is a patch, unless its defect is in the output too.
+        if kustomizations.iter().all(Result::is_ok) {
+            let objects = kustomizations
+                .iter()
+                .flatten()
+                .flat_map(|rendered| &rendered.objects);
+            let messages: Vec<String> = objects
+                .filter_map(header_defect)
+                .map(|(_, message)| message)
+                .collect();
+            self.defects.retain(|defect| {
+                !directory.uses(&defect.file) || messages.contains(&defect.message)
+            });
+        }
+        for result in kustomizations {
+            self.add_output(result, None);
+        }
+        self.render_charts(&mut directory, deployed.as_ref());
+        self.directory = Some(directory);
+    }
+
+    fn add_output(&mut self, result: Result<Rendered, Unrendered>, application: Option<usize>) {
+        let rendered = match result {
+            Ok(rendered) => rendered,
+            Err(Unrendered { name, reason }) => return self.skip(&name, reason),
+        };
+        let destination = application.map(|at| self.all[at].text("/spec/destination/namespace"));
+        let namespace = destination.unwrap_or_default().to_owned();
+        for mut manifest in Manifest::all_in(&rendered.name, &rendered.objects) {
+            manifest.output = Some(self.outputs.len());
+            if !namespace.is_empty() {
+                manifest.default_namespace(&namespace);
+            }
+            self.all.push(manifest);
+        }
+        self.outputs.push(Output {
+            rendered,
+            application,
         });
-        for overlay in &overlays.rendered {
-            let objects = Manifest::all_in(&overlay.dir, &overlay.objects).into_iter();
-            self.all.extend(objects.map(|manifest| Manifest {
-                renderer: Some(Renderer::Kustomization),
-                ..manifest
-            }));
-        }
-        for (dir, reason) in &overlays.incomplete {
-            self.skip(dir, reason.clone());
-        }
-        self.render_charts(&overlays, deployed.as_ref());
-        self.overlays = Some(overlays);
     }
 
     fn keep_deployed(&mut self, deployed: &DeployedPaths) {
@@ -343,40 +358,36 @@ impl Manifests {
 
     /// Returns the place that decides a field of a manifest.
     fn locate(&self, manifest: &Manifest, path: FieldPath) -> Option<Source> {
-        let (own, document) = (&manifest.file, manifest.document);
-        let (file, line) = match manifest.renderer {
-            None => {
-                let text = self.texts.get(own)?;
-                let lines = self.lines.get(own)?.get_or_init(|| Lines::of(text));
-                (
-                    own.clone(),
-                    lines.line(document, &manifest.in_document(path)),
-                )
-            }
-            Some(Renderer::Kustomization) => {
-                self.overlays.as_ref()?.locate(own, document, &path)?
-            }
-            Some(Renderer::Chart(at)) => {
-                let Rendered {
-                    release,
-                    application,
-                } = self.releases.get(at)?;
-                let in_application = || {
-                    let application = self.all.get((*application)?)?;
-                    let source = self.locate(application, FieldPath::of(&["spec", "source"]))?;
-                    Some((source.file, source.line))
-                };
-                let in_chart = release.locate(self.overlays.as_ref()?, document, &path);
-                in_chart.or_else(in_application)?
-            }
+        let own = &manifest.file;
+        let Some(at) = manifest.output else {
+            let text = self.texts.get(own)?;
+            let lines = self.lines.get(own)?.get_or_init(|| Lines::of(text));
+            return Some(Source {
+                file: own.clone(),
+                line: lines.line(manifest.document, &manifest.in_document(path)),
+                kustomization: None,
+                chart: None,
+            });
         };
-        let is_chart = matches!(manifest.renderer, Some(Renderer::Chart(_)));
-        let is_overlay = manifest.renderer == Some(Renderer::Kustomization);
+        let Output {
+            rendered,
+            application,
+        } = self.outputs.get(at)?;
+        let in_application = || {
+            let application = self.all.get((*application)?)?;
+            let source = self.locate(application, FieldPath::of(&["spec", "source"]))?;
+            Some((source.file, source.line))
+        };
+        let in_files = self
+            .directory
+            .as_ref()?
+            .locate(rendered, manifest.document, &path);
+        let (file, line) = in_files.or_else(in_application)?;
         Some(Source {
             file,
             line,
-            kustomization: is_overlay.then(|| own.clone()),
-            chart: is_chart.then(|| own.clone()),
+            kustomization: (!rendered.is_chart()).then(|| own.clone()),
+            chart: rendered.is_chart().then(|| own.clone()),
         })
     }
 }
