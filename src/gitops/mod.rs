@@ -6,6 +6,7 @@
 //! | `repository` | A checkout, its versions, and drafts of its files |
 //! | `source` | What every source of manifests has in common |
 //! | `manifests`, `kustomize`, `helm`, `charts`, `cache` | Render and edit each type of source |
+//! | `outline` | Lists the objects and Applications of a checkout, without running kustomize or Helm |
 //! | `origin` | Finds the source that renders an object |
 //! | `patch` | Writes each edit to a draft, and verifies what is rendered before and after |
 //! | `comparison` | Compares two versions of a repository, for a push or for its history |
@@ -23,6 +24,7 @@ mod hydrate;
 mod kustomize;
 mod manifests;
 mod origin;
+mod outline;
 mod patch;
 pub(crate) mod repository;
 mod source;

@@ -24,13 +24,13 @@ use crate::{
         error::SourceError,
         kustomize::Inputs,
         origin::{self, Origin},
+        outline::unlisted,
         repository::{checkouts::Checkouts, draft::file_name},
         source::{
             application::AppSource,
             defects::{Defect, defect_in, syntax_error_in},
             rendering::Build,
         },
-        survey::unlisted,
     },
 };
 

@@ -12,6 +12,7 @@ use crate::{
         error::SourceError,
         kustomize,
         manifests::is_manifest_file,
+        outline::{Files, Listing, place},
         patch::FileChange,
         repository::{
             checkout::Checkout,
@@ -19,7 +20,6 @@ use crate::{
             git,
             version::{FileKind, VersionFiles},
         },
-        survey::{declared_in, list_files},
     },
 };
 
@@ -167,7 +167,7 @@ impl Tree {
     pub(super) fn files(&self) -> &BTreeSet<String> {
         self.files.get_or_init(|| match self.checkout.version() {
             Some(version) => version.paths().cloned().collect(),
-            None => list_files(self.checkout.root()),
+            None => Listing::of(self.checkout.root()).paths,
         })
     }
 
@@ -292,10 +292,11 @@ impl Tree {
     /// Like [`Self::applications`], with the objects of further files.
     pub(super) fn declared_in(&self, is_wanted: &dyn Fn(&str) -> bool) -> Vec<Declared> {
         let kustomizations = self.kustomizations_reaching(self.application_files().iter());
-        declared_in(&self.checkout, self.files(), &|file| {
+        let files = Files::parse(&self.checkout, self.files(), &|file| {
             kustomizations.contains(file)
                 || self.application_files().contains(file)
                 || is_wanted(file)
-        })
+        });
+        place(&files.documents.into(), "")
     }
 }

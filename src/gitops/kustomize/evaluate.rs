@@ -1,5 +1,7 @@
 //! Builds a kustomization in the order that kustomize does, and records what changes each object.
 
+use serde_json::Value;
+
 use super::{
     charts,
     file::{Kustomization, is_remote},
@@ -10,9 +12,24 @@ use crate::{
     gitops::{
         error::SourceError,
         repository::draft::Draft,
-        source::traced::{Traced, read_objects},
+        source::{
+            place::Place,
+            traced::{Traced, read_objects},
+        },
     },
 };
+
+/// Limits an outline of kustomizations that include the same ones over and over.
+const MAX_OUTLINED: usize = 10_000;
+
+/// The steps of kustomize that are followed. Only `All` runs a program.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Steps {
+    /// All, with Helm for the charts.
+    All,
+    /// Resources, components, patches and names. It passes over what it cannot read.
+    Outline,
+}
 
 /// Returns the objects of a kustomization, without those of remote bases and plugins.
 pub(in crate::gitops) fn trace(
@@ -20,92 +37,194 @@ pub(in crate::gitops) fn trace(
     dir: &str,
     overrides: Option<&FieldPath>,
 ) -> Result<Vec<Traced>, SourceError> {
-    let mut objects = Vec::new();
-    build(
-        draft,
-        &Kustomization::load(draft, dir, overrides)?,
-        &[],
-        &mut objects,
-    )?;
+    let mut objects = evaluate(draft, dir, overrides, Steps::All)?;
     objects.retain(|object| {
         object.value["metadata"]["annotations"]["config.kubernetes.io/local-config"] != "true"
     });
     Ok(objects)
 }
 
-/// Adds a kustomization's objects and transforms all. A component starts with those of its parent.
-fn build(
+/// Returns the objects that are written out in a kustomization's files, patched and renamed.
+pub(in crate::gitops) fn outline(
     draft: &Draft,
-    kustomization: &Kustomization,
-    parents: &[&str],
-    objects: &mut Vec<Traced>,
-) -> Result<(), SourceError> {
-    let dir = &*kustomization.dir;
-    if parents.contains(&dir) {
-        return Err(SourceError::Invalid {
-            file: kustomization.file.clone(),
-            problem: "the kustomization includes itself".into(),
-        });
-    }
-    let parents = [parents, &[dir]].concat();
-    let local = |entry: &str| {
-        let is_local = !is_remote(entry) || draft.has(dir, entry);
-        is_local.then(|| draft.resolve(dir, entry)).transpose()
+    dir: &str,
+    overrides: Option<&FieldPath>,
+) -> Vec<Traced> {
+    evaluate(draft, dir, overrides, Steps::Outline).unwrap_or_default()
+}
+
+fn evaluate(
+    draft: &Draft,
+    dir: &str,
+    overrides: Option<&FieldPath>,
+    steps: Steps,
+) -> Result<Vec<Traced>, SourceError> {
+    let mut evaluation = Evaluation {
+        draft,
+        steps,
+        visits: 0,
     };
-    for (entry, place) in kustomization
-        .get("resources")
-        .chain(kustomization.get("bases"))
-    {
-        let Some(path) = local(text(entry))? else {
-            continue;
+    let mut objects = Vec::new();
+    evaluation.build(
+        &Kustomization::load(draft, dir, overrides)?,
+        &[],
+        &mut objects,
+    )?;
+    Ok(objects)
+}
+
+struct Evaluation<'a> {
+    draft: &'a Draft,
+    steps: Steps,
+    /// The number of kustomizations that were entered.
+    visits: usize,
+}
+
+impl Evaluation<'_> {
+    /// Adds a kustomization's objects and transforms all. A component starts with those of its parent.
+    fn build(
+        &mut self,
+        kustomization: &Kustomization,
+        parents: &[&str],
+        objects: &mut Vec<Traced>,
+    ) -> Result<(), SourceError> {
+        self.enter(kustomization, parents)?;
+        let dir = &*kustomization.dir;
+        let trail = [parents, &[dir]].concat();
+        for (entry, place) in kustomization
+            .get("resources")
+            .chain(kustomization.get("bases"))
+        {
+            let added = self.resource(dir, entry, place, &trail);
+            objects.extend(self.tolerate(added)?);
+        }
+        if self.steps == Steps::All {
+            generator::generate(self.draft, kustomization, objects);
+            charts::trace(self.draft, kustomization, objects);
+        }
+        for (entry, _) in kustomization.get("components") {
+            let result = self.component(dir, entry, &trail, objects);
+            self.tolerate(result)?;
+        }
+        self.transform(kustomization, objects)
+    }
+
+    fn enter(
+        &mut self,
+        kustomization: &Kustomization,
+        parents: &[&str],
+    ) -> Result<(), SourceError> {
+        self.visits += 1;
+        let problem = if parents.contains(&&*kustomization.dir) {
+            "the kustomization includes itself"
+        } else if self.steps == Steps::Outline && self.visits > MAX_OUTLINED {
+            "too many kustomizations are included"
+        } else {
+            return Ok(());
         };
-        let mut added = Vec::new();
+        Err(SourceError::Invalid {
+            file: kustomization.file.clone(),
+            problem: problem.into(),
+        })
+    }
+
+    fn tolerate<T: Default>(&self, result: Result<T, SourceError>) -> Result<T, SourceError> {
+        if self.steps == Steps::Outline {
+            Ok(result.unwrap_or_default())
+        } else {
+            result
+        }
+    }
+
+    /// Returns the path of an entry, or `None` if it is remote.
+    fn local(&self, dir: &str, entry: &str) -> Result<Option<String>, SourceError> {
+        let is_local = !is_remote(entry) || self.draft.has(dir, entry);
+        is_local.then(|| self.draft.resolve(dir, entry)).transpose()
+    }
+
+    fn resource(
+        &mut self,
+        dir: &str,
+        entry: &Value,
+        place: &Place,
+        trail: &[&str],
+    ) -> Result<Vec<Traced>, SourceError> {
+        let draft = self.draft;
+        let Some(path) = self.local(dir, text(entry))? else {
+            return Ok(Vec::new());
+        };
         if draft.is_dir(&path) {
-            build(
-                draft,
+            let mut objects = Vec::new();
+            self.build(
                 &Kustomization::load(draft, &path, None)?,
-                &parents,
-                &mut added,
+                trail,
+                &mut objects,
             )?;
-        } else if !draft.is_file(&path) {
+            return Ok(objects);
+        }
+        if !draft.is_file(&path) {
             return Err(SourceError::MissingResource {
                 place: draft.describe(place),
                 entry: text(entry).into(),
             });
-        } else {
-            added = read_objects(draft, &path)?;
-            let mut list = place.clone();
-            list.path.0.pop();
-            for object in &mut added {
-                object.listed = Some((list.clone(), text(entry).into()));
-            }
         }
-        objects.extend(added);
+        let mut objects = read_objects(draft, &path)?;
+        for object in &mut objects {
+            object.listed = Some((place.parent(), text(entry).into()));
+            object.trail = trail.iter().copied().map(String::from).collect();
+            // An outline lacks the steps that a patch may depend on.
+            object.is_approximate = self.steps == Steps::Outline;
+        }
+        Ok(objects)
     }
-    generator::generate(draft, kustomization, objects);
-    charts::trace(draft, kustomization, objects);
-    for (entry, _) in kustomization.get("components") {
-        if let Some(path) = local(text(entry))? {
-            build(
-                draft,
-                &Kustomization::load(draft, &path, None)?,
-                &parents,
+
+    fn component(
+        &mut self,
+        dir: &str,
+        entry: &Value,
+        trail: &[&str],
+        objects: &mut Vec<Traced>,
+    ) -> Result<(), SourceError> {
+        if let Some(path) = self.local(dir, text(entry))? {
+            return self.build(
+                &Kustomization::load(self.draft, &path, None)?,
+                trail,
                 objects,
-            )?;
-        } else {
-            for object in objects.iter_mut() {
-                object.is_approximate = true;
+            );
+        }
+        for object in objects {
+            object.is_approximate = true;
+        }
+        Ok(())
+    }
+
+    fn transform(
+        &self,
+        kustomization: &Kustomization,
+        objects: &mut Vec<Traced>,
+    ) -> Result<(), SourceError> {
+        let patch = |key, objects: &mut Vec<Traced>| {
+            self.tolerate(patches::apply(self.draft, kustomization, key, objects))
+        };
+        match self.steps {
+            Steps::All => {
+                patch("patchesStrategicMerge", objects)?;
+                patch("patches", objects)?;
+                transformers::rename(kustomization, objects);
+                transformers::label(kustomization, objects);
+                patch("patchesJson6902", objects)?;
+                transformers::scale(kustomization, objects);
+                image::apply(kustomization, objects);
+                transformers::replace(self.draft, kustomization, objects)?;
+                references::follow_renames(objects);
+            }
+            Steps::Outline => {
+                patch("patchesStrategicMerge", objects)?;
+                patch("patches", objects)?;
+                transformers::rename(kustomization, objects);
+                patch("patchesJson6902", objects)?;
             }
         }
+        Ok(())
     }
-    patches::apply(draft, kustomization, "patchesStrategicMerge", objects)?;
-    patches::apply(draft, kustomization, "patches", objects)?;
-    transformers::rename(kustomization, objects);
-    transformers::label(kustomization, objects);
-    patches::apply(draft, kustomization, "patchesJson6902", objects)?;
-    transformers::scale(kustomization, objects);
-    image::apply(kustomization, objects);
-    transformers::replace(draft, kustomization, objects)?;
-    references::follow_renames(objects);
-    Ok(())
 }

@@ -20,13 +20,11 @@ mod transformers;
 
 pub(super) use build::build;
 pub(super) use charts::inflate;
-pub(super) use evaluate::trace;
+pub(super) use evaluate::{outline, trace};
 pub(crate) use file::is_file;
 pub(super) use file::{file_in, is_component};
 pub(super) use generator::write_data;
 pub(super) use image::write_image;
 pub(super) use inputs::{Inputs, notes};
-pub(super) use json_patch::apply as apply_operation;
-pub(super) use merge::merge;
 pub(super) use references::{context, rename_references};
 pub(super) use render::{RENDERERS, render};

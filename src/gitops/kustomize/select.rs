@@ -48,7 +48,8 @@ pub(super) fn is_named_by(patch: &Value, object: &Traced) -> bool {
         .iter()
         .map(|(namespace, name)| (&**namespace, &**name));
     let mut identities = former.chain([(namespace(value), name(value))]);
-    (kind(patch), group(patch)) == (kind(value), group(value))
+    kind(patch) == kind(value)
+        && (patch["apiVersion"].is_null() || group(patch) == group(value))
         && identities.any(|(own_namespace, own_name)| {
             own_name == name(patch) && or_default(own_namespace) == or_default(namespace(patch))
         })

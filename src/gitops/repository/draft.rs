@@ -1,13 +1,17 @@
 //! The files of a checkout, with changes that are kept in memory.
 
-use std::{cell::RefCell, collections::BTreeMap, io, sync::Arc};
+use std::{cell::RefCell, collections::BTreeMap, io, path::Path, sync::Arc};
 
 use serde_json::Value;
 
-use super::{checkout::Checkout, git, version::FileKind};
+use super::{
+    checkout::Checkout,
+    git,
+    version::{FileKind, VersionFiles},
+};
 use crate::{
     domain::{
-        CompactSort,
+        CompactSort, Documents,
         edit::{EditOp, FieldEdit, FieldPath},
         json::{name, text},
         repo_path::inside,
@@ -35,10 +39,19 @@ pub(in crate::gitops) struct Draft {
     pub builds: BuildCache,
     /// The object that is taken for the output of a chart that cannot be rendered.
     pub stand_in: Option<StandIn>,
+    reading: Reading,
     /// The symbolic links that were followed, with their targets.
     links: RefCell<BTreeMap<String, String>>,
     /// The index of each unchanged file in which a line was looked up.
     indexes: RefCell<BTreeMap<String, Arc<Lines>>>,
+}
+
+/// How a draft gets the contents of its files.
+#[derive(Clone, Debug)]
+enum Reading {
+    Unlimited,
+    /// It has only these documents, and no text.
+    Parsed(Arc<Documents>),
 }
 
 impl Draft {
@@ -51,8 +64,22 @@ impl Draft {
             helm: Workspace::default(),
             builds: BuildCache::default(),
             stand_in: None,
+            reading: Reading::Unlimited,
             links: RefCell::default(),
             indexes: RefCell::default(),
+        }
+    }
+
+    /// Starts a draft of files that are already parsed. It reads nothing from the disk.
+    pub(in crate::gitops) fn of_documents(documents: Arc<Documents>) -> Self {
+        let root = Path::new("");
+        let mut files = VersionFiles::empty(root);
+        for file in documents.keys() {
+            files.set(file, Some(""));
+        }
+        Self {
+            reading: Reading::Parsed(documents),
+            ..Self::new(Checkout::showing(root, files), None)
         }
     }
 
@@ -173,6 +200,9 @@ impl Draft {
     }
 
     pub(in crate::gitops) fn documents(&self, file: &str) -> Result<Vec<Value>, SourceError> {
+        if let Reading::Parsed(documents) = &self.reading {
+            return Ok(documents.get(file).cloned().unwrap_or_default());
+        }
         let text = self.read(file)?;
         let short = self.builds.shortened(&text);
         let documents = yaml::edit::documents(short.as_deref().unwrap_or(&text));

@@ -21,6 +21,8 @@ pub(in crate::gitops) struct Traced {
     pub declared: Value,
     /// The list of a kustomization that names its file, and the entry.
     pub listed: Option<(Place, String)>,
+    /// The directories that lead to its file, from the outermost to the one that lists it.
+    pub trail: Vec<String>,
     /// Its earlier namespaces and names, oldest first.
     pub former: Vec<(String, String)>,
     /// The changes to it, in order.
@@ -87,6 +89,7 @@ impl Traced {
             value,
             manifest,
             listed: None,
+            trail: Vec::new(),
             former: Vec::new(),
             layers: Vec::new(),
             is_approximate: false,

@@ -1,14 +1,17 @@
 //! Lists the objects that a directory declares.
 
-use std::{collections::BTreeSet, path::Path};
+use std::{path::Path, sync::Arc};
 
-use super::{certificates, files, placement};
+use super::certificates;
 use crate::{
     domain::{
         CompactSort, Declared, Documents,
         repo_path::{inside, relative},
     },
-    gitops::Checkout,
+    gitops::{
+        Checkout,
+        outline::{Files, Listing, place},
+    },
 };
 
 /// What a directory declares.
@@ -16,7 +19,7 @@ use crate::{
 pub(crate) struct Survey {
     pub objects: Vec<Declared>,
     /// The files of the whole checkout.
-    pub files: Documents,
+    pub files: Arc<Documents>,
     /// The files that look like the public certificate of Sealed Secrets, from the directory.
     pub sealing_certificates: Vec<String>,
     /// Manifests that are too large, or cannot be read or parsed.
@@ -33,33 +36,24 @@ pub(crate) fn survey(directory: &Path) -> Survey {
     let Ok(directory) = directory.canonicalize() else {
         return Survey::default();
     };
-    let checkout = Checkout::open(&directory).ok();
-    let is_checkout = checkout.is_some();
-    let top = checkout.unwrap_or_else(|| Checkout::at(&directory));
+    let top = Checkout::open(&directory).unwrap_or_else(|_| Checkout::at(&directory));
     let below = directory.strip_prefix(top.root()).ok();
     let below = below.and_then(Path::to_str).unwrap_or_default();
-    let mut read = files::read(top.root(), is_checkout);
+    let listing = Listing::of(top.root());
+    let mut read = Files::parse(&top, &listing.paths, &|_| true);
     read.unread.compact_sort();
     let unread = read.unread.iter().filter_map(|file| inside(below, file));
-    let certificates = certificates::for_sealing(&top, &read.documents);
+    let files = Arc::new(read.documents);
+    let certificates = certificates::for_sealing(&top, &files);
     Survey {
         sealing_certificates: certificates
             .iter()
             .map(|file| relative(below, file))
             .collect(),
-        objects: placement::place(&read.documents, below),
+        objects: place(&files, below),
         unread: unread.map(str::to_owned).collect(),
-        files: read.documents,
-        is_partial: read.is_partial,
+        files,
+        is_partial: listing.is_partial,
         top: Some(top),
     }
-}
-
-/// Like [`survey`], for the wanted ones among all `paths` of a repository.
-pub(in crate::gitops) fn declared_in(
-    checkout: &Checkout,
-    paths: &BTreeSet<String>,
-    is_wanted: &dyn Fn(&str) -> bool,
-) -> Vec<Declared> {
-    placement::place(&files::parse(checkout, paths, is_wanted).documents, "")
 }

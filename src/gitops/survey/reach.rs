@@ -3,12 +3,14 @@
 //! The files show which Applications can lead there, so only those are rendered. The root itself is
 //! assumed to be applied.
 
+use std::sync::Arc;
+
 use serde_json::Value;
 
-use super::{declared::Survey, placement::place, project};
+use super::{declared::Survey, project};
 use crate::{
     domain::{
-        Declared, DeclaredApp,
+        Declared, DeclaredApp, Documents,
         edit::{EditOp, FieldPath},
         json::name,
         repo_path::join,
@@ -18,6 +20,7 @@ use crate::{
         error::SourceError,
         kustomize::RENDERERS,
         origin,
+        outline::place,
         repository::draft::Draft,
         same_repository,
         source::{
@@ -63,17 +66,18 @@ impl Survey {
             Ok(draft) => draft,
             Err(err) => return Reach::NotChecked(err.to_string()),
         };
-        let mut files = self.files.clone();
+        let mut files = Documents::clone(&self.files);
         for change in &draft.changes {
             files.insert(change.file.clone(), yaml::documents(&change.after).0);
         }
+        let files = Arc::new(files);
         let objects = place(&files, "");
         let mut check = Check {
             addition,
             draft,
             branch: top.branch().ok().flatten(),
             objects: &objects,
-            apps: &DeclaredApp::all(&objects, &[&files]),
+            apps: &DeclaredApp::all(&objects, &[&*files]),
             doubts: Vec::new(),
         };
         match (check.chain(), check.doubts.into_iter().next()) {

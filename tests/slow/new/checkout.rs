@@ -244,6 +244,25 @@ patches:
 }
 
 #[test]
+fn a_component_patches_its_parent_even_beside_a_broken_entry() {
+    let component = "
+kind: Component
+patches:
+  - target: {kind: Ingress, name: 'play.*'}
+    patch: '[{op: replace, path: /spec/rules/0/host, value: player.live.example}]'";
+    let overlay = "{resources: [missing.yaml, ., ../base], components: [../hosts]}";
+    let home = Home::with_files(&[
+        ("den/base/all.yaml", SHARED),
+        ("den/base/kustomization.yaml", "resources: [all.yaml]"),
+        ("den/hosts/kustomization.yaml", component),
+        ("den/live/kustomization.yaml", overlay),
+        ("start.yaml", &super::application("den", "den/live", "")),
+    ]);
+    let text = home.run(&format!("new app web --print {APP}"));
+    assert!(text.contains("host: web.live.example"), "{text}");
+}
+
+#[test]
 fn the_configured_checkout_is_used_from_another_folder() {
     use crate::{
         common::run::Run,

@@ -29,63 +29,74 @@ const MAX_ENTRIES: usize = 20_000;
 const MAX_FILE_BYTES: u64 = 8 << 20;
 const EXTENSIONS: [&str; 3] = [".yaml", ".yml", ".json"];
 
-/// The files of a directory, by their paths from it.
-#[derive(Default)]
-pub(super) struct Files {
-    pub documents: Documents,
-    pub unread: Vec<String>,
+/// The paths of the files in a directory.
+pub(in crate::gitops) struct Listing {
+    pub paths: BTreeSet<String>,
+    /// Whether the directory has too many files to list them all.
     pub is_partial: bool,
 }
 
-/// Lists the files that Git does not ignore, and parses the manifests outside Helm charts.
-pub(super) fn read(root: &Path, is_checkout: bool) -> Files {
-    let mut is_partial = false;
-    let paths = is_checkout.then(|| tracked(root)).flatten();
-    let paths = paths.unwrap_or_else(|| walk(root, &mut is_partial));
-    Files {
-        is_partial,
-        ..parse(&Checkout::at(root), &paths, &|_| true)
+impl Listing {
+    /// Lists the files that Git does not ignore. Outside a checkout, it lists those that are not hidden.
+    pub(in crate::gitops) fn of(root: &Path) -> Self {
+        let tracked = root.join(".git").exists().then(|| tracked(root)).flatten();
+        tracked.map_or_else(
+            || walk(root),
+            |paths| Self {
+                paths,
+                is_partial: false,
+            },
+        )
     }
 }
 
-/// Parses the wanted manifests among some paths, and the files with the parameters of ApplicationSets.
-pub(super) fn parse(
-    checkout: &Checkout,
-    paths: &BTreeSet<String>,
-    is_wanted: &dyn Fn(&str) -> bool,
-) -> Files {
-    let mut files = Files::default();
-    let charts = paths.iter().filter(|path| file_name(path) == "Chart.yaml");
-    let of_charts: Vec<String> = charts
-        .flat_map(|path| ["crds", "templates"].map(|dir| child(parent(path), dir)))
-        .collect();
-    for path in paths {
-        files.documents.insert(path.clone(), Vec::new());
-        let is_manifest =
-            EXTENSIONS.iter().any(|end| path.ends_with(end)) || is_kustomization(path);
-        if !is_manifest
-            || !is_wanted(path)
-            || of_charts.iter().any(|dir| inside(dir, path).is_some())
-        {
-            continue;
+/// The files of a directory, by their paths from it.
+#[derive(Default)]
+pub(in crate::gitops) struct Files {
+    pub documents: Documents,
+    pub unread: Vec<String>,
+}
+
+impl Files {
+    /// Parses the wanted manifests outside Helm charts, and the files with the parameters of ApplicationSets.
+    pub(in crate::gitops) fn parse(
+        checkout: &Checkout,
+        paths: &BTreeSet<String>,
+        is_wanted: &dyn Fn(&str) -> bool,
+    ) -> Self {
+        let mut files = Self::default();
+        let charts = paths.iter().filter(|path| file_name(path) == "Chart.yaml");
+        let of_charts: Vec<String> = charts
+            .flat_map(|path| ["crds", "templates"].map(|dir| child(parent(path), dir)))
+            .collect();
+        for path in paths {
+            files.documents.insert(path.clone(), Vec::new());
+            let is_manifest =
+                EXTENSIONS.iter().any(|end| path.ends_with(end)) || is_kustomization(path);
+            if !is_manifest
+                || !is_wanted(path)
+                || of_charts.iter().any(|dir| inside(dir, path).is_some())
+            {
+                continue;
+            }
+            let Some(text) = contents(checkout, path, &mut files.unread) else {
+                continue;
+            };
+            let is_object = text.contains("apiVersion") || is_kustomization(path);
+            let may_be_json_patch = text.contains("op:") || text.contains("\"op\"");
+            // The values of a chart can decide the names of its objects.
+            let renames_release = text.contains("nameOverride:");
+            if is_object || may_be_json_patch || renames_release {
+                let (documents, error) = yaml::documents(&without_schemas(&text).unwrap_or(text));
+                let error = error.filter(|_| is_object);
+                files.unread.extend(error.map(|_| path.clone()));
+                let documents = documents.into_iter().flat_map(unlisted);
+                files.documents.insert(path.clone(), documents.collect());
+            }
         }
-        let Some(text) = contents(checkout, path, &mut files.unread) else {
-            continue;
-        };
-        let is_object = text.contains("apiVersion") || is_kustomization(path);
-        let may_be_json_patch = text.contains("op:") || text.contains("\"op\"");
-        // The values of a chart can decide the names of its objects.
-        let renames_release = text.contains("nameOverride:");
-        if is_object || may_be_json_patch || renames_release {
-            let (documents, error) = yaml::documents(&without_schemas(&text).unwrap_or(text));
-            let error = error.filter(|_| is_object);
-            files.unread.extend(error.map(|_| path.clone()));
-            let documents = documents.into_iter().flat_map(unlisted);
-            files.documents.insert(path.clone(), documents.collect());
-        }
+        read_parameters(checkout, &mut files);
+        files
     }
-    read_parameters(checkout, &mut files);
-    files
 }
 
 /// Parses the files that ApplicationSets take parameters from.
@@ -136,7 +147,7 @@ fn tracked(root: &Path) -> Option<BTreeSet<String>> {
 }
 
 /// Returns the files that are not hidden, the nearest first until the limit.
-fn walk(root: &Path, is_partial: &mut bool) -> BTreeSet<String> {
+fn walk(root: &Path) -> Listing {
     let mut paths = BTreeSet::new();
     let mut dirs = VecDeque::from([String::new()]);
     let mut seen = 0;
@@ -145,8 +156,10 @@ fn walk(root: &Path, is_partial: &mut bool) -> BTreeSet<String> {
         for entry in entries.flatten() {
             seen += 1;
             if seen > MAX_ENTRIES {
-                *is_partial = true;
-                return paths;
+                return Listing {
+                    paths,
+                    is_partial: true,
+                };
             }
             let name = entry.file_name().into_string().ok();
             let Some(name) = name.filter(|name| !name.starts_with('.')) else {
@@ -159,11 +172,8 @@ fn walk(root: &Path, is_partial: &mut bool) -> BTreeSet<String> {
             }
         }
     }
-    paths
-}
-
-/// Lists the files of a directory that stands for a repository.
-pub(in crate::gitops) fn list(root: &Path) -> BTreeSet<String> {
-    let listed = root.join(".git").exists().then(|| tracked(root)).flatten();
-    listed.unwrap_or_else(|| walk(root, &mut false))
+    Listing {
+        paths,
+        is_partial: false,
+    }
 }
