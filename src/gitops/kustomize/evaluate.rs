@@ -1,17 +1,19 @@
 //! Builds a kustomization in the order that kustomize does, and records what changes each object.
 
+use std::path::Path;
+
 use serde_json::Value;
 
 use super::{
     charts,
     file::{Kustomization, is_remote},
-    generator, image, patches, references, transformers,
+    generator, identities, image, patches, references, transformers,
 };
 use crate::{
     domain::{edit::FieldPath, json::text},
     gitops::{
         error::SourceError,
-        repository::draft::Draft,
+        repository::{budget::ReadBudget, draft::Draft},
         source::{
             place::Place,
             traced::{Traced, read_objects},
@@ -21,6 +23,8 @@ use crate::{
 
 /// Limits an outline of kustomizations that include the same ones over and over.
 const MAX_OUTLINED: usize = 10_000;
+/// The most levels of kustomizations whose objects are listed.
+const MAX_LISTED_DEPTH: usize = 16;
 
 /// The steps of kustomize that are followed. Only `All` runs a program.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -29,6 +33,15 @@ enum Steps {
     All,
     /// Resources, components, patches and names. It passes over what it cannot read.
     Outline,
+    /// Resources, generators, components and names. It fails if anything else may decide which objects there are.
+    Identities,
+}
+
+/// An object of a kustomization, with its final name and namespace.
+pub(crate) struct ListedObject {
+    pub value: Value,
+    /// Whether a patch may change its other fields.
+    pub is_patched: bool,
 }
 
 /// Returns the objects of a kustomization, without those of remote bases and plugins.
@@ -51,6 +64,21 @@ pub(in crate::gitops) fn outline(
     overrides: Option<&FieldPath>,
 ) -> Vec<Traced> {
     evaluate(draft, dir, overrides, Steps::Outline).unwrap_or_default()
+}
+
+/// Lists the objects of a kustomization anywhere on the disk, without running a program or using the network.
+/// Returns `None` unless it is certain which objects there are.
+pub(crate) fn list_objects(dir: &Path, budget: &ReadBudget) -> Option<Vec<ListedObject>> {
+    let root = Path::new("/");
+    let dir = dir.canonicalize().ok()?;
+    let dir = dir.strip_prefix(root).ok()?.to_str()?;
+    let draft = Draft::within(root, budget.clone());
+    let objects = evaluate(&draft, dir, None, Steps::Identities).ok()?;
+    let listed = objects.into_iter().map(|object| ListedObject {
+        value: object.value,
+        is_patched: object.is_approximate,
+    });
+    Some(listed.collect())
 }
 
 fn evaluate(
@@ -98,8 +126,10 @@ impl Evaluation<'_> {
             let added = self.resource(dir, entry, place, &trail);
             objects.extend(self.tolerate(added)?);
         }
-        if self.steps == Steps::All {
+        if self.steps != Steps::Outline {
             generator::generate(self.draft, kustomization, objects);
+        }
+        if self.steps == Steps::All {
             charts::trace(self.draft, kustomization, objects);
         }
         for (entry, _) in kustomization.get("components") {
@@ -119,6 +149,11 @@ impl Evaluation<'_> {
             "the kustomization includes itself"
         } else if self.steps == Steps::Outline && self.visits > MAX_OUTLINED {
             "too many kustomizations are included"
+        } else if self.steps == Steps::Identities
+            && (parents.len() >= MAX_LISTED_DEPTH
+                || !identities::are_certain(self.draft, kustomization))
+        {
+            "its files alone do not tell which objects it has"
         } else {
             return Ok(());
         };
@@ -224,7 +259,94 @@ impl Evaluation<'_> {
                 transformers::rename(kustomization, objects);
                 patch("patchesJson6902", objects)?;
             }
+            Steps::Identities => {
+                transformers::rename(kustomization, objects);
+                let is_patched = identities::has_patches(kustomization);
+                for object in objects {
+                    object.is_approximate |= is_patched;
+                }
+            }
         }
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::{fs, os::unix::fs::symlink};
+
+    use super::*;
+    use crate::domain::json::name;
+
+    const MAP: &str = "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}\n";
+
+    fn write(root: &Path, file: &str, text: &str) {
+        let path = root.join(file);
+        fs::create_dir_all(path.parent().unwrap()).unwrap();
+        fs::write(path, text).unwrap();
+    }
+
+    fn listed(dir: &Path) -> Option<Vec<ListedObject>> {
+        list_objects(dir, &ReadBudget::default())
+    }
+
+    #[test]
+    fn objects_are_listed_only_if_the_files_decide_them() {
+        let root = tempfile::tempdir().unwrap();
+        let root = root.path();
+        write(root, "a.yaml", MAP);
+        write(
+            root,
+            "large.yaml",
+            &format!("{MAP}#{}", " ".repeat(4 << 20)),
+        );
+        symlink("/dev/null", root.join("device.yaml")).unwrap();
+        let with = |fields: &str| {
+            write(
+                root,
+                "kustomization.yaml",
+                &format!("namePrefix: x-\nresources: [a.yaml]\n{fields}"),
+            );
+            listed(root)
+        };
+        for (fields, is_patched) in [("", false), ("patches: [{path: a.yaml}]", true)] {
+            let objects = with(fields).unwrap();
+            assert_eq!(name(&objects[0].value), "x-a");
+            assert_eq!(objects[0].is_patched, is_patched);
+        }
+        for fields in [
+            "bases: [large.yaml]",
+            "bases: [missing.yaml]",
+            "components: ['https://127.0.0.1:1/part']",
+            "helmCharts: [{name: db}]",
+            "replacements: []",
+            "patches: [{path: large.yaml}]",
+            "patches: [{path: device.yaml}]",
+            "patches: [{path: 'https://127.0.0.1:1/patch.yaml'}]",
+            "patches: [{path: a.yaml, options: {allowNameChange: true}}]",
+            "patches: [{patch: '[{op: replace, path: /metadata/name, value: b}]'}]",
+        ] {
+            assert!(with(fields).is_none(), "{fields}");
+        }
+    }
+
+    #[test]
+    fn kustomizations_that_multiply_are_cut_off() {
+        let root = tempfile::tempdir().unwrap();
+        let root = root.path();
+        write(root, "40/a.yaml", MAP);
+        write(root, "40/kustomization.yaml", "resources: [a.yaml]");
+        let mut documents = crate::domain::Documents::new();
+        for level in 0..40 {
+            let file = format!("{level}/kustomization.yaml");
+            let next = format!("../{}", level + 1);
+            let kustomization = serde_json::json!({"resources": [next, next]});
+            write(root, &file, &kustomization.to_string());
+            documents.insert(file, vec![kustomization]);
+        }
+        assert_eq!(listed(&root.join("38")).unwrap().len(), 4);
+        assert!(listed(&root.join("26")).is_none());
+        assert!(listed(&root.join("0")).is_none());
+        assert!(outline(&Draft::of_documents(documents.into()), "0", None).is_empty());
     }
 }

@@ -7,6 +7,7 @@ mod evaluate;
 mod fields;
 mod file;
 mod generator;
+mod identities;
 mod image;
 mod inputs;
 mod json_patch;
@@ -20,6 +21,7 @@ mod transformers;
 
 pub(super) use build::build;
 pub(super) use charts::inflate;
+pub(crate) use evaluate::{ListedObject, list_objects};
 pub(super) use evaluate::{outline, trace};
 pub(crate) use file::is_file;
 pub(super) use file::{file_in, is_component};

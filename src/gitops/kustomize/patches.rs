@@ -58,7 +58,7 @@ pub(super) fn apply(
 }
 
 /// Returns the documents of an entry, which is a path, a patch, or a mapping with either.
-fn read(
+pub(super) fn read(
     draft: &Draft,
     dir: &str,
     entry: &Value,

@@ -5,6 +5,7 @@ use std::{cell::RefCell, collections::BTreeMap, io, path::Path, sync::Arc};
 use serde_json::Value;
 
 use super::{
+    budget::ReadBudget,
     checkout::Checkout,
     git,
     version::{FileKind, VersionFiles},
@@ -50,6 +51,8 @@ pub(in crate::gitops) struct Draft {
 #[derive(Clone, Debug)]
 enum Reading {
     Unlimited,
+    /// From the disk, as far as the budget allows.
+    Within(ReadBudget),
     /// It has only these documents, and no text.
     Parsed(Arc<Documents>),
 }
@@ -67,6 +70,14 @@ impl Draft {
             reading: Reading::Unlimited,
             links: RefCell::default(),
             indexes: RefCell::default(),
+        }
+    }
+
+    /// Starts a draft of a directory on the disk, whose files count against a budget.
+    pub(in crate::gitops) fn within(root: &Path, budget: ReadBudget) -> Self {
+        Self {
+            reading: Reading::Within(budget),
+            ..Self::new(Checkout::at(root), None)
         }
     }
 
@@ -186,6 +197,13 @@ impl Draft {
     }
 
     pub(in crate::gitops) fn read(&self, file: &str) -> Result<String, SourceError> {
+        if let Reading::Within(budget) = &self.reading {
+            let text = budget.read(&self.checkout.root().join(file));
+            return text.map_err(|source| SourceError::Read {
+                file: file.into(),
+                source,
+            });
+        }
         match self.change(file) {
             Some(change) => Ok(change.after.clone()),
             None => self

@@ -108,10 +108,11 @@ pub(super) struct ObjectEdit {
 
 /// Returns what a call creates or changes, or `None` if that cannot be read here.
 pub(super) fn of(command: &Command, call: &Call, inventory: &Inventory) -> Option<Vec<ObjectEdit>> {
-    let (scope, mut reader) = (scope(call), Reader::new(command));
+    let scope = scope(call);
+    let reader = Reader::new(command);
     let fields = match call.verb.as_str() {
         "edit" => Some(Fields::Any),
-        "patch" => Some(patches(call, &mut reader)),
+        "patch" => Some(patches(call, &reader)),
         _ => None,
     };
     let change = |object, fields| ObjectEdit {
@@ -151,7 +152,7 @@ pub(super) fn of(command: &Command, call: &Call, inventory: &Inventory) -> Optio
     Some(changes.collect())
 }
 
-fn patches(call: &Call, reader: &mut Reader<'_>) -> Fields {
+fn patches(call: &Call, reader: &Reader<'_>) -> Fields {
     let inline = call.values("--patch", "--patch");
     let mut patches: Vec<_> = inline.map(|text| reader.inline(text)).collect();
     let files = call.values("--patch-file", "--patch-file");

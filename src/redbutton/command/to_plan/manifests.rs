@@ -10,9 +10,10 @@ use std::{
 
 use serde_json::Value;
 
-use super::{extent::has_flag, kustomization, resources::Scope};
+use super::{extent::has_flag, resources::Scope};
 use crate::{
     domain::{ObjectRef, group_of},
+    gitops::{ListedObject, ReadBudget, list_objects},
     inventory::Inventory,
     redbutton::command::{
         catalog::invocation::Call,
@@ -21,13 +22,7 @@ use crate::{
     yaml,
 };
 
-/// Larger files are not read.
-const MAX_FILE_BYTES: u64 = 4 << 20;
-/// The most files and directories that are visited for one command.
-const MAX_ENTRIES: usize = 2000;
-
 /// One object of a command's input.
-#[derive(Clone)]
 pub(super) struct Manifest {
     pub value: Value,
     /// Whether a kustomization may change its other fields.
@@ -52,19 +47,19 @@ impl Manifest {
 /// Reads local files for one command. Every method returns `None` for what cannot be read here.
 pub(super) struct Reader<'a> {
     command: &'a Command,
-    entries: usize,
+    budget: ReadBudget,
 }
 
 impl<'a> Reader<'a> {
-    pub(super) const fn new(command: &'a Command) -> Self {
+    pub(super) fn new(command: &'a Command) -> Self {
         Self {
             command,
-            entries: 0,
+            budget: ReadBudget::default(),
         }
     }
 
     /// The manifests of `-f` and `-k`. A file that does not exist has none.
-    pub(super) fn manifests(&mut self, call: &Call) -> Option<Vec<Manifest>> {
+    pub(super) fn manifests(&self, call: &Call) -> Option<Vec<Manifest>> {
         let is_recursive = has_flag(call, &["-R", "--recursive"]);
         let lists = call.values("--filename", "--filename");
         let files: Vec<&str> = lists.flat_map(|list| list.split(',')).collect();
@@ -84,16 +79,24 @@ impl<'a> Reader<'a> {
         Some(manifests)
     }
 
-    fn kustomization(&mut self, directory: &str) -> Option<Vec<Manifest>> {
+    fn kustomization(&self, directory: &str) -> Option<Vec<Manifest>> {
         let mut paths = self.paths(directory)?;
         paths.retain(|path| path.exists());
-        let built = paths.iter().map(|path| kustomization::build(self, path));
-        let built = built.collect::<Option<Vec<_>>>()?;
-        (!built.is_empty()).then(|| built.concat())
+        let mut manifests = Vec::new();
+        for path in &paths {
+            for ListedObject { value, is_patched } in list_objects(path, &self.budget)? {
+                let objects = items(vec![value]).into_iter();
+                manifests.extend(objects.map(|object| Manifest {
+                    is_patched,
+                    ..object
+                }));
+            }
+        }
+        (!paths.is_empty()).then_some(manifests)
     }
 
     /// The documents of a file, of the files in a directory, or of the standard input.
-    pub(super) fn documents(&mut self, file: &str, is_recursive: bool) -> Option<Vec<Value>> {
+    pub(super) fn documents(&self, file: &str, is_recursive: bool) -> Option<Vec<Value>> {
         let mut documents = Vec::new();
         match &self.command.stdin {
             _ if !is_stdin(file) => {
@@ -131,15 +134,15 @@ impl<'a> Reader<'a> {
         (is_local && !paths.is_empty()).then_some(paths)
     }
 
-    fn read_path(&mut self, path: &Path, is_recursive: bool) -> Option<Vec<Value>> {
+    fn read_path(&self, path: &Path, is_recursive: bool) -> Option<Vec<Value>> {
         match fs::metadata(path) {
             Err(err) if err.kind() == ErrorKind::NotFound => return Some(Vec::new()),
             Ok(metadata) if metadata.is_dir() => {}
-            _ => return parse(&self.text(path)?),
+            _ => return parse(&self.budget.read(path).ok()?),
         }
         let mut documents = Vec::new();
         for entry in fs::read_dir(path).ok()? {
-            self.count()?;
+            self.budget.count().ok()?;
             let entry = entry.ok()?;
             let path = entry.path();
             let is_read = if entry.file_type().ok()?.is_dir() {
@@ -154,26 +157,13 @@ impl<'a> Reader<'a> {
         }
         Some(documents)
     }
-
-    /// The text of a regular file.
-    pub(super) fn text(&mut self, path: &Path) -> Option<String> {
-        self.count()?;
-        let metadata = fs::metadata(path).ok()?;
-        (metadata.is_file() && metadata.len() <= MAX_FILE_BYTES)
-            .then(|| fs::read_to_string(path).ok())?
-    }
-
-    fn count(&mut self) -> Option<()> {
-        self.entries += 1;
-        (self.entries <= MAX_ENTRIES).then_some(())
-    }
 }
 
 fn is_stdin(file: &str) -> bool {
     matches!(file, "-" | "/dev/stdin")
 }
 
-pub(super) fn parse(text: &str) -> Option<Vec<Value>> {
+fn parse(text: &str) -> Option<Vec<Value>> {
     if let Ok(json) = serde_json::from_str(text) {
         return Some(vec![json]);
     }
@@ -182,7 +172,7 @@ pub(super) fn parse(text: &str) -> Option<Vec<Value>> {
 }
 
 /// The objects in documents, which may be lists or empty.
-pub(super) fn items(documents: Vec<Value>) -> Vec<Manifest> {
+fn items(documents: Vec<Value>) -> Vec<Manifest> {
     let objects = documents
         .into_iter()
         .flat_map(|value| match value["items"].as_array() {

@@ -8,7 +8,6 @@ pub(super) mod extent;
 mod kubectl;
 mod kubectl_args;
 mod kubectl_reach;
-mod kustomization;
 mod manifests;
 mod patch;
 mod proxmox;
