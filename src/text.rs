@@ -52,6 +52,24 @@ pub(crate) fn clean_whole(text: &str) -> Cow<'_, str> {
     Cow::Owned(cleaned.collect())
 }
 
+/// Removes colours and other escape sequences. A sequence that is never closed ends with its line.
+pub(crate) fn without_escapes(text: &str) -> Cow<'_, str> {
+    let mut plain = String::new();
+    let mut rest = text;
+    while let Some(start) = memchr::memchr(0x1b, rest.as_bytes()) {
+        let (before, escaped) = rest.split_at(start);
+        let end = memchr::memchr(b'\n', escaped.as_bytes()).unwrap_or(escaped.len());
+        plain.push_str(before);
+        plain.extend(anstream::adapter::strip_str(&escaped[..end]));
+        rest = &escaped[end..];
+    }
+    if rest.len() == text.len() {
+        Cow::Borrowed(text)
+    } else {
+        Cow::Owned(plain + rest)
+    }
+}
+
 /// Returns text as one word of a printed shell command. An ordinary name, selector or image
 /// reference is not quoted.
 pub(crate) fn shell_word(text: &str) -> Cow<'_, str> {
@@ -363,6 +381,17 @@ mod tests {
         let hostile = "a\u{1b}[2Jb\u{202e}c\0d\u{9b}31me\nf";
         assert!(!clean(hostile).chars().any(is_harmful));
         assert_eq!(clean("plex-config"), "plex-config");
+    }
+
+    #[test]
+    fn an_escape_sequence_takes_no_other_line_with_it() {
+        for (text, expected) in [
+            ("\x1b[38:5:1mé\x1b[0m\tb\x1b[K\n", "é\tb\n"),
+            ("a\x1b]0;title\nb\x1b[\nc\x1b", "a\nb\nc"),
+            ("\x1b[0m\na", "\na"),
+        ] {
+            assert_eq!(without_escapes(text), expected);
+        }
     }
 
     #[test]

@@ -1,8 +1,7 @@
 //! Masks the secrets in a log, line by line.
 
-use std::{borrow::Cow, ops::Range, sync::LazyLock};
+use std::{borrow::Cow, ops::Range};
 
-use regex::Regex;
 use serde_json::Value;
 
 use super::{
@@ -12,7 +11,7 @@ use super::{
     structure::Structure,
     text::{matches, replace},
 };
-use crate::domain::INLINE_MASK;
+use crate::{domain::INLINE_MASK, text::without_escapes};
 
 /// Maximum length of a line that names a value on a later one.
 const LONGEST_NAMING_LINE: usize = 200;
@@ -40,7 +39,7 @@ impl LogMasker {
     /// Returns a line without secrets and without colour codes, which could separate a secret from
     /// its name.
     pub(crate) fn mask(&mut self, line: &str) -> String {
-        let line = without_colours(line);
+        let line = without_escapes(line);
         if self.is_in_private_key && is_key_material(line.trim()) {
             return INLINE_MASK.into();
         }
@@ -84,7 +83,7 @@ impl LogMasker {
 /// Masks a whole log as the screen does, and keeps its lines.
 pub(crate) fn mask_log(log: &str) -> String {
     let mut masker = LogMasker::default();
-    let plain = without_colours(log);
+    let plain = without_escapes(log);
     let by_line = |line: &str| match line.strip_suffix('\n') {
         Some(line) => masker.mask(line) + "\n",
         None => masker.mask(line),
@@ -145,15 +144,6 @@ fn is_key_material(line: &str) -> bool {
     line.bytes().all(is_base64) || line.starts_with("Proc-Type:") || line.starts_with("DEK-Info:")
 }
 
-pub(super) fn without_colours(text: &str) -> Cow<'_, str> {
-    static COLOUR: LazyLock<Option<Regex>> =
-        LazyLock::new(|| Regex::new("\x1b\\[[0-9;:]*[mK]").ok());
-    match &*COLOUR {
-        Some(colour) => colour.replace_all(text, ""),
-        None => text.into(),
-    }
-}
-
 /// Masks the secrets that escapes hide in a JSON line, such as `?a=1\u0026key=…`. Returns `None` if
 /// there are none.
 fn mask_escaped(line: &str) -> Option<String> {
@@ -177,7 +167,7 @@ fn mask_strings(value: &mut Value) -> bool {
         Value::Object(fields) => fields.values_mut().fold(false, each),
         Value::Array(items) => items.iter_mut().fold(false, each),
         Value::String(text) => {
-            let masked = mask_text(&without_colours(text)).into_owned();
+            let masked = mask_text(&without_escapes(text)).into_owned();
             std::mem::replace(text, masked) != *text
         }
         _ => false,

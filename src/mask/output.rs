@@ -7,10 +7,13 @@ use base64::{Engine, engine::general_purpose::STANDARD};
 use serde_json::{Value, json};
 
 use super::{
-    LogMasker, MASK, SECRET_FIELDS, command::names_secret, line::column, log::without_colours,
-    mask_config_value, mask_fields,
+    LogMasker, MASK, SECRET_FIELDS, command::names_secret, line::column, mask_config_value,
+    mask_fields,
 };
-use crate::domain::{INLINE_MASK, secret_patterns::Sensitivity};
+use crate::{
+    domain::{INLINE_MASK, secret_patterns::Sensitivity},
+    text::without_escapes,
+};
 
 /// Parts of a command after which it selects values to print without their names.
 const SELECTORS: [&str; 7] = [
@@ -70,7 +73,7 @@ impl OutputMasker {
 
     /// Masks the next line. The lines of a folded string are held back, and returned with its last.
     pub(crate) fn mask(&mut self, line: &str) -> Option<String> {
-        let line = without_colours(line);
+        let line = without_escapes(line);
         let Some(folded) = &mut self.folded else {
             if self.opens_folded(&line) {
                 self.folded = Some(line.into_owned());

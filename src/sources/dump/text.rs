@@ -2,6 +2,8 @@
 
 use std::borrow::Cow;
 
+use crate::text::without_escapes;
+
 /// Returns the text of a file with LF line ends, and without byte order marks and terminal colours.
 /// `oc get … > file` produces UTF-16 in Windows PowerShell.
 pub(super) fn decode(body: &[u8]) -> Cow<'_, str> {
@@ -12,7 +14,7 @@ pub(super) fn decode(body: &[u8]) -> Cow<'_, str> {
     };
     // 0xef is the first byte of a byte order mark.
     match memchr::memchr3(b'\r', 0x1b, 0xef, text.as_bytes()) {
-        Some(_) => plain(&text).into(),
+        Some(_) => plain(&without_escapes(&text)).into(),
         None => text,
     }
 }
@@ -46,10 +48,6 @@ fn plain(mut rest: &str) -> String {
         match after.next() {
             Some('\r') if after.as_str().starts_with(['\r', '\n']) => {}
             Some('\r') => text.push('\n'),
-            Some('\u{1b}') if after.as_str().starts_with('[') => {
-                after.next();
-                after.find(|c| !matches!(c, '0'..='?'));
-            }
             // Each of several concatenated files may start with a mark.
             Some('\u{feff}') if text.is_empty() || text.ends_with(['\n', '}']) => {}
             other => text.extend(other),

@@ -22,6 +22,7 @@ use crate::{
         },
     },
     mask::{Masked, mask_across_lines},
+    text::without_escapes,
 };
 
 /// The fatal error is within this many lines of the end: enough for a Spring Boot trace with all its
@@ -125,7 +126,7 @@ impl Digest {
     ///
     /// Its lines are masked before any rule cuts them or takes words from them.
     pub(crate) fn of(text: &str, times: &[Moment], runbooks: &Runbooks) -> Self {
-        let text = lines::without_colours(text);
+        let text = without_escapes(text);
         let mut digest = Self::read(&mask_across_lines(&text), times, runbooks);
         for line in digest.lines_mut() {
             if let Some(masked) = Masked::log_entry(line).changed(line) {

@@ -4,16 +4,12 @@
 use std::{cmp::Reverse, ops::Range};
 
 use super::{
-    digest::FATAL_LINES,
-    fatal,
-    line::Role,
-    lines::{self, Log},
-    outcome::Outcome,
-    template::Templates,
+    digest::FATAL_LINES, fatal, line::Role, lines::Log, outcome::Outcome, template::Templates,
 };
 use crate::{
     domain::Moment,
     mask::{Masked, mask_across_lines},
+    text::without_escapes,
 };
 
 /// Maximum number of lines in an excerpt.
@@ -37,7 +33,7 @@ pub(crate) struct ExcerptLine {
 
 /// Returns the chosen lines in the order of the log. A line that has one of `names` ranks higher.
 pub(crate) fn excerpt(text: &str, times: &[Moment], names: &[&str]) -> Vec<ExcerptLine> {
-    let text = lines::without_colours(text);
+    let text = without_escapes(text);
     let text = mask_across_lines(&text);
     let log = Log::new(&text, times);
     let templates = Templates::of(&log);

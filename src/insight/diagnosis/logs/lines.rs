@@ -1,7 +1,7 @@
 //! Splits a log into lines. Lines that differ only in their numbers have the same shape, and only
 //! the first line of each shape is classified.
 
-use std::{borrow::Cow, hash::Hasher};
+use std::hash::Hasher;
 
 use rustc_hash::{FxHashMap, FxHasher};
 
@@ -59,7 +59,7 @@ pub(crate) struct Log<'a> {
 }
 
 impl<'a> Log<'a> {
-    /// Splits a text [`without_colours`]. `times` is empty, or has the time of each of its lines.
+    /// Splits a text without escape sequences. `times` is empty, or has the time of each of its lines.
     pub(crate) fn new(text: &'a str, times: &'a [Moment]) -> Self {
         let mut log = Self {
             times,
@@ -219,22 +219,6 @@ fn ends_with_dial(before: &[u8]) -> bool {
 pub(super) fn dialed(text: &str) -> Option<&str> {
     let (_, rest) = text.split_once(DIALS.iter().find(|dial| text.contains(**dial))?)?;
     rest.split(' ').next()
-}
-
-/// Removes a terminal's color codes.
-pub(crate) fn without_colours(text: &str) -> Cow<'_, str> {
-    if memchr::memchr(0x1b, text.as_bytes()).is_none() {
-        return text.into();
-    }
-    let (mut plain, mut from) = (String::with_capacity(text.len()), 0);
-    for at in memchr::memmem::find_iter(text.as_bytes(), "\u{1b}[") {
-        plain.push_str(&text[from..at]);
-        let part = &text[at + 2..];
-        let code = part.trim_start_matches(|c: char| c.is_ascii_digit() || c == ';');
-        let rest = code.strip_prefix(|c: char| c.is_ascii_alphabetic());
-        from = text.len() - rest.unwrap_or(part).len();
-    }
-    (plain + &text[from..]).into()
 }
 
 /// Splits off the kubelet's timestamp, and drops that of the s6 supervisor. Both have nine decimals.

@@ -4,6 +4,7 @@ use super::{
     events,
     outline::{Line, key_and_value},
 };
+use crate::text::without_escapes;
 
 /// The keys that can follow `Name:` at the start of a description.
 const SECOND_KEYS: [&str; 8] = [
@@ -52,13 +53,10 @@ pub(super) fn sections(text: &str) -> Vec<Section> {
 /// Undoes what terminals, mail and browsers do to a line. Returns `None` if nothing is left.
 pub(super) fn line(raw: &str) -> Option<Line> {
     let mut plain = String::with_capacity(raw.len());
-    let mut characters = raw.trim_start_matches(['>', '\u{feff}']).chars();
-    while let Some(character) = characters.next() {
+    for character in without_escapes(raw.trim_start_matches(['>', '\u{feff}'])).chars() {
         match character {
             '\t' => plain.push_str(&" ".repeat(TAB_WIDTH - plain.len() % TAB_WIDTH)),
             '\u{a0}' => plain.push(' '),
-            // A colour code ends with a letter.
-            '\u{1b}' => while characters.next().is_some_and(|c| !c.is_ascii_alphabetic()) {},
             other => plain.push(other),
         }
     }
