@@ -2,18 +2,13 @@
 
 use std::net::IpAddr;
 
+use ipnet::IpNet;
+
 /// Whether a block such as `10.0.0.0/8` or `fd00::/64` contains an address.
 pub(crate) fn cidr_contains(block: &str, address: IpAddr) -> bool {
-    let contains = || {
-        let (network, prefix) = block.split_once('/')?;
-        let same_bits = match (network.parse().ok()?, address) {
-            (IpAddr::V4(a), IpAddr::V4(b)) => (a.to_bits() ^ b.to_bits()).leading_zeros(),
-            (IpAddr::V6(a), IpAddr::V6(b)) => (a.to_bits() ^ b.to_bits()).leading_zeros(),
-            _ => return None,
-        };
-        Some(prefix.parse::<u32>().ok()? <= same_bits)
-    };
-    contains().unwrap_or(false)
+    block
+        .parse::<IpNet>()
+        .is_ok_and(|block| block.contains(&address))
 }
 
 #[cfg(test)]
