@@ -35,12 +35,6 @@ pub(crate) fn split(path: &str) -> (&str, &str) {
 
 /// Returns the way from `dir` to a path.
 pub(crate) fn relative(dir: &str, path: &str) -> String {
-    let (mut shared, mut way) = (dir, String::new());
-    loop {
-        if let Some(rest) = inside(shared, path) {
-            return way + rest;
-        }
-        shared = split(shared).0;
-        way.push_str("../");
-    }
+    let way = pathdiff::diff_paths(path, dir);
+    way.map_or_else(|| path.into(), |way| way.to_string_lossy().into_owned())
 }

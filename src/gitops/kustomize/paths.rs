@@ -13,6 +13,7 @@ use crate::{
         declared::manifest::object_of,
         edit::{EditOp, FieldEdit, FieldPath, PathEdit},
         json::text,
+        repo_path::relative,
     },
     gitops::{
         repository::{
@@ -137,17 +138,6 @@ fn alike(draft: &Draft, dir: &str, missing: &str) -> Vec<String> {
     found.sort();
     found.dedup();
     found
-}
-
-fn relative(dir: &str, path: &str) -> String {
-    let from: Vec<&str> = dir.split_terminator('/').collect();
-    let to: Vec<&str> = path.split('/').collect();
-    let shared = from
-        .iter()
-        .zip(&to)
-        .take_while(|(own, other)| own == other)
-        .count();
-    "../".repeat(from.len() - shared) + &to[shared..].join("/")
 }
 
 /// Returns an entry for each file beside a kustomization that nothing lists, and that alone has a wanted object.
