@@ -1,59 +1,66 @@
 //! One operation of a JSON patch (RFC 6902).
 
-use serde_json::Value;
+use json_patch::PatchOperation;
+use serde_json::{Value, json};
 
 use crate::domain::json::text;
 
 /// Applies an operation and returns the steps of the changed path, with a position in place of `-`.
 pub(in crate::gitops) fn apply(root: &mut Value, operation: &Value) -> Option<Vec<String>> {
-    let (path, from) = (text(&operation["path"]), text(&operation["from"]));
-    let value = match text(&operation["op"]) {
-        "add" => operation["value"].clone(),
-        "replace" => {
-            // kustomize lets `replace` add a key.
-            remove(root, path);
-            operation["value"].clone()
-        }
-        "copy" => root.pointer(from)?.clone(),
-        "move" => remove(root, from)?,
-        "remove" => return remove(root, path).map(|_| steps(path)),
-        _ => return None,
+    let path = text(&operation["path"]);
+    let (parent, last) = path.rsplit_once('/')?;
+    let op = match text(&operation["op"]) {
+        // kustomize lets `replace` add a key.
+        "replace" if root.pointer(path).is_none() => "add",
+        op => op,
     };
-    let mut steps = steps(path);
-    let last = steps.last_mut()?;
-    match root.pointer_mut(path.rsplit_once('/')?.0)? {
-        Value::Object(fields) => {
-            fields.insert(last.clone(), value);
-        }
-        Value::Array(items) => {
-            let index = if last == "-" {
-                items.len()
-            } else {
-                last.parse().ok()?
-            };
-            (index <= items.len()).then(|| items.insert(index, value))?;
-            *last = index.to_string();
-        }
-        _ => return None,
+    let complete =
+        json!({"op": op, "path": path, "from": operation["from"], "value": operation["value"]});
+    let operation: PatchOperation = serde_json::from_value(complete).ok()?;
+    let tokens = operation.path().tokens();
+    let mut steps: Vec<String> = tokens.map(|token| token.decoded().into_owned()).collect();
+    json_patch::patch(root, &[operation]).ok()?;
+    if last == "-"
+        && let Some(Value::Array(items)) = root.pointer(parent)
+    {
+        *steps.last_mut()? = items.len().checked_sub(1)?.to_string();
     }
     Some(steps)
 }
 
-fn remove(root: &mut Value, path: &str) -> Option<Value> {
-    let last = steps(path).pop()?;
-    match root.pointer_mut(path.rsplit_once('/')?.0)? {
-        Value::Object(fields) => fields.shift_remove(&last),
-        Value::Array(items) => {
-            let index = last.parse().ok().filter(|index| *index < items.len())?;
-            Some(items.remove(index))
-        }
-        _ => None,
-    }
-}
+#[cfg(test)]
+mod tests {
+    use super::*;
 
-fn steps(path: &str) -> Vec<String> {
-    let steps = path.split('/').skip(1);
-    steps
-        .map(|step| step.replace("~1", "/").replace("~0", "~"))
-        .collect()
+    #[test]
+    fn operations_apply_as_in_kustomize() {
+        let mut root = json!({"list": [1], "map": {}});
+        for (operation, expected) in [
+            (
+                json!({"op": "add", "path": "/list/-", "value": 2}),
+                Some("list 1"),
+            ),
+            (
+                json!({"op": "replace", "path": "/list/0", "value": 3}),
+                Some("list 0"),
+            ),
+            (
+                json!({"op": "replace", "path": "/map/a~1b", "value": 4}),
+                Some("map a/b"),
+            ),
+            (
+                json!({"op": "move", "from": "/list/1", "path": "/moved"}),
+                Some("moved"),
+            ),
+            (
+                json!({"op": "replace", "path": "/no/key", "value": 5}),
+                None,
+            ),
+            (json!({"op": "remove", "path": "/list/1"}), None),
+        ] {
+            let steps = apply(&mut root, &operation).map(|steps| steps.join(" "));
+            assert_eq!(steps.as_deref(), expected, "{operation}");
+        }
+        assert_eq!(root, json!({"list": [3], "map": {"a/b": 4}, "moved": 2}));
+    }
 }

@@ -1,27 +1,8 @@
 //! Merge patch, strategic merge patch and JSON patch.
 
-use serde_json::{Map, Value};
-
-/// Applies a merge patch (RFC 7386).
-pub(crate) fn merge(target: &mut Value, patch: &Value) {
-    let Value::Object(patch) = patch else {
-        *target = patch.clone();
-        return;
-    };
-    if !target.is_object() {
-        *target = Value::Object(Map::new());
-    }
-    let Value::Object(target) = target else {
-        return;
-    };
-    for (key, value) in patch {
-        if value.is_null() {
-            target.remove(key);
-        } else {
-            merge(target.entry(key.clone()).or_insert(Value::Null), value);
-        }
-    }
-}
+pub(crate) use json_patch::merge;
+use json_patch::{PatchErrorKind, PatchOperation};
+use serde_json::Value;
 
 /// Applies a strategic merge patch, as far as kubectl needs it: lists of named items are merged by
 /// name.
@@ -70,80 +51,35 @@ fn merge_lists(target: &mut Vec<Value>, patch: &[Value]) {
     }
 }
 
-/// A JSON patch operation that cannot be applied. The messages are those of the API server.
+/// A JSON patch that cannot be applied.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum PatchError {
-    #[error("add operation does not apply: doc is missing path")]
-    NoPath,
-    #[error("the path of the operation does not apply: {0}")]
-    PathNotFound(String),
-    #[error("testing value {0} failed")]
-    TestFailed(String),
-    #[error("unexpected kind: {0}")]
-    UnknownOperation(String),
+    #[error(transparent)]
+    Malformed(#[from] serde_json::Error),
+    /// The message is that of the API server.
+    #[error("testing value {} failed", .0.path)]
+    TestFailed(#[source] json_patch::PatchError),
+    #[error(transparent)]
+    Failed(json_patch::PatchError),
 }
 
-/// Applies a JSON patch (RFC 6902). `move` and `copy` are not supported.
+/// Applies a JSON patch (RFC 6902).
 ///
 /// # Errors
 /// Fails at the first operation that cannot be applied.
 pub(crate) fn json(target: &mut Value, operations: &Value) -> Result<(), PatchError> {
-    for operation in operations.as_array().into_iter().flatten() {
-        let path = operation["path"].as_str().unwrap_or_default();
-        let (parent, last) = path.rsplit_once('/').ok_or(PatchError::NoPath)?;
-        let last = last.replace("~1", "/").replace("~0", "~");
-        let missing = || PatchError::PathNotFound(path.into());
-        match operation["op"].as_str().unwrap_or_default() {
-            "test" => {
-                // A missing value counts as null.
-                if target.pointer(path).unwrap_or(&Value::Null) != &operation["value"] {
-                    return Err(PatchError::TestFailed(path.into()));
-                }
-            }
-            "add" | "replace" => {
-                let add = operation["op"] == "add";
-                match target.pointer_mut(parent).ok_or_else(missing)? {
-                    Value::Object(fields) => {
-                        if !add && !fields.contains_key(&last) {
-                            return Err(missing());
-                        }
-                        fields.insert(last, operation["value"].clone());
-                    }
-                    Value::Array(items) if last == "-" => items.push(operation["value"].clone()),
-                    Value::Array(items) => {
-                        let at: usize = last.parse().map_err(|_| missing())?;
-                        if add && at <= items.len() {
-                            items.insert(at, operation["value"].clone());
-                        } else if let Some(item) = items.get_mut(at) {
-                            *item = operation["value"].clone();
-                        } else {
-                            return Err(missing());
-                        }
-                    }
-                    _ => return Err(missing()),
-                }
-            }
-            "copy" => {
-                let from = operation["from"].as_str().unwrap_or_default();
-                let value = target.pointer(from).ok_or_else(missing)?;
-                let add = serde_json::json!([{"op": "add", "path": path, "value": value}]);
-                json(target, &add)?;
-            }
-            "remove" => match target.pointer_mut(parent).ok_or_else(missing)? {
-                Value::Object(fields) => {
-                    fields.remove(&last).ok_or_else(missing)?;
-                }
-                Value::Array(items) => {
-                    let at: usize = last.parse().map_err(|_| missing())?;
-                    if at >= items.len() {
-                        return Err(missing());
-                    }
-                    items.remove(at);
-                }
-                _ => return Err(missing()),
-            },
-            other => return Err(PatchError::UnknownOperation(other.into())),
+    for operation in serde_json::from_value::<Vec<PatchOperation>>(operations.clone())? {
+        // For the API server, a missing value equals null.
+        if let PatchOperation::Test(test) = &operation
+            && test.value.is_null()
+            && target.pointer(test.path.as_str()).is_none()
+        {
+            continue;
         }
+        json_patch::patch(target, &[operation]).map_err(|err| match err.kind {
+            PatchErrorKind::TestFailed => PatchError::TestFailed(err),
+            _ => PatchError::Failed(err),
+        })?;
     }
     Ok(())
 }
