@@ -4,7 +4,7 @@ use std::{cell::RefCell, collections::BTreeMap, sync::Arc};
 
 use super::findings::NAMED_CONTAINER;
 use crate::{
-    domain::{Claim, Event, HasMeta, Kind, LogKey, Meta, ObjectRef},
+    domain::{Claim, Event, HasMeta, Kind, LogKey, Meta, ObjectRef, seconds},
     insight::diagnosis::{
         Check, CheckResult, DiagnosisInput, Evidence, Facts, causes, confidence,
         engine::{
@@ -473,12 +473,10 @@ fn named_object(template: &str, facts: &Facts) -> Option<ObjectRef> {
     }
 }
 
-/// Formats a duration in its short form: `14m`, `3h`, `2d`.
-pub(crate) fn span(seconds: i64) -> String {
-    match seconds {
-        ..60 => format!("{}s", seconds.max(0)),
-        60..7200 => format!("{}m", seconds / 60),
-        7200..172_800 => format!("{}h", seconds / 3600),
-        _ => format!("{}d", seconds / 86_400),
+/// Like [`seconds`], but a diagnosis counts in minutes from the first whole one.
+pub(crate) fn span(length: i64) -> String {
+    match length {
+        60..120 => "1m".into(),
+        _ => seconds(length.max(0).unsigned_abs()),
     }
 }
