@@ -9,6 +9,7 @@ pub(crate) mod toml_tree;
 use std::{borrow::Cow, ops::Range};
 
 use unicode_segmentation::UnicodeSegmentation;
+use unicode_truncate::UnicodeTruncateStr;
 use unicode_width::{UnicodeWidthChar, UnicodeWidthStr};
 
 use crate::domain::Time;
@@ -119,18 +120,8 @@ pub(crate) fn fit(text: &str, cells: usize) -> String {
     if is_plain(&text) {
         return format!("{}…", &text[..cells - 1]);
     }
-    let mut kept = String::new();
-    let mut used = 0;
-    for grapheme in text.graphemes(true) {
-        let wide = grapheme.width();
-        if used + wide > cells - 1 {
-            break;
-        }
-        used += wide;
-        kept.push_str(grapheme);
-    }
-    kept.push('…');
-    kept
+    let (kept, _) = text.unicode_truncate(cells - 1);
+    format!("{kept}…")
 }
 
 /// Truncates a text to `cells` cells by removing its start, and marks the cut with `…`.
@@ -139,16 +130,8 @@ pub(crate) fn fit_end(text: &str, cells: usize) -> String {
     if width(&text) <= cells {
         return text.into_owned();
     }
-    let mut from = text.len();
-    let mut used = 1;
-    for (at, grapheme) in text.grapheme_indices(true).rev() {
-        used += grapheme.width();
-        if used > cells {
-            break;
-        }
-        from = at;
-    }
-    fit(&format!("…{}", &text[from..]), cells)
+    let (kept, _) = text.unicode_truncate_start(cells.saturating_sub(1));
+    fit(&format!("…{kept}"), cells)
 }
 
 /// Truncates a text to `cells` cells by removing its middle, because the names of siblings differ
@@ -165,18 +148,9 @@ pub(crate) fn fit_middle(text: &str, cells: usize) -> String {
     let last_word = text.rsplit('-').next().map(width);
     let last_word = last_word.filter(|word| *word <= cells / 2).unwrap_or(0);
     let tail_room = last_word.max((cells - 1) * 2 / 5);
-    let mut tail = Vec::new();
-    let mut used = 0;
-    for grapheme in text.graphemes(true).rev() {
-        used += grapheme.width();
-        if used > tail_room {
-            break;
-        }
-        tail.push(grapheme);
-    }
-    let tail: String = tail.into_iter().rev().collect();
-    let head = text.strip_suffix(tail.as_str()).unwrap_or(&text);
-    fit(head, cells - tail.width()) + &tail
+    let (tail, _) = text.unicode_truncate_start(tail_room);
+    let head = text.strip_suffix(tail).unwrap_or(&text);
+    fit(head, cells - tail.width()) + tail
 }
 
 /// Truncates or pads a text to exactly `cells` cells, aligned left or right.
