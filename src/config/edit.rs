@@ -333,6 +333,25 @@ mod tests {
     }
 
     #[test]
+    fn utf_16_stays_whole_and_other_bytes_are_refused_untouched() {
+        let (_folder, path) = file_with("");
+        let wide = |text: &str| Vec::from_iter(text.encode_utf16().flat_map(u16::to_le_bytes));
+        fs::write(&path, wide("\u{feff}mouse = true # Zoë\n")).unwrap();
+        add(&path, URL).unwrap();
+        let expected = wide(&format!("\u{feff}mouse = true # Zoë\n\n{ENTRY}"));
+        assert_eq!(fs::read(&path).unwrap(), expected);
+
+        let latin_1 = b"mouse = true\n# Zo\xeb\n";
+        fs::write(&path, latin_1).unwrap();
+        let error = add(&path, URL).unwrap_err().to_string();
+        assert!(
+            error.contains("config.toml") && error.contains("line 2: "),
+            "{error}"
+        );
+        assert_eq!(fs::read(&path).unwrap(), latin_1);
+    }
+
+    #[test]
     fn a_listed_repository_keeps_its_entry_in_any_spelling() {
         let url = "url = 'git@git.example.com:lab/apps'";
         for text in [

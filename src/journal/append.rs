@@ -9,6 +9,7 @@ use std::{
 use crate::text_file;
 
 /// Appends whole lines to a file that a person edits, in its encoding and with its line endings.
+/// A file that cannot be decoded is refused.
 pub(crate) fn append_lines(path: &Path, lines: &str) -> io::Result<()> {
     let mut file = File::options()
         .create(true)
@@ -18,7 +19,7 @@ pub(crate) fn append_lines(path: &Path, lines: &str) -> io::Result<()> {
     file.lock()?;
     let mut existing = Vec::new();
     file.read_to_end(&mut existing)?;
-    append_whole(&mut file, text_file::continuation(&existing, lines))
+    append_whole(&mut file, text_file::continuation(&existing, lines)?)
 }
 
 /// Appends `text` and syncs it to disk. After a failure, such as a full disk, the file is cut back to

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::{EntryKind, Journal, Record};
-use crate::domain::Time;
+use crate::{domain::Time, text_file};
 
 /// Maximum number of matches returned for one problem, newest first.
 const MAX_MATCHES: usize = 3;
@@ -60,7 +60,7 @@ impl History {
     #[must_use]
     pub fn read(progress: Option<&std::path::Path>, journal: &Journal) -> Self {
         let text = progress
-            .and_then(|path| std::fs::read_to_string(path).ok())
+            .and_then(|path| text_file::read(path).ok())
             .unwrap_or_default();
         Self::new(&text, &journal.entries().unwrap_or_default())
     }

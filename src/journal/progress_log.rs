@@ -138,6 +138,27 @@ mod tests {
     }
 
     #[test]
+    fn utf_16_stays_whole_and_other_bytes_are_refused_untouched() {
+        let folder = tempfile::tempdir().unwrap();
+        let file = folder.path().join("PROGRESS.md");
+        let append = |saved: &[u8]| {
+            std::fs::write(&file, saved).unwrap();
+            ProgressLog::open(&file)
+                .unwrap()
+                .append("2026-02-02", "Zoë", "done")
+        };
+        let wide = |text: &str| Vec::from_iter(text.encode_utf16().flat_map(u16::to_be_bytes));
+        append(&wide("\u{feff}# Log\r\n")).unwrap();
+        let expected = wide("\u{feff}# Log\r\n- [2026-02-02]: Zoë - done\r\n");
+        assert_eq!(std::fs::read(&file).unwrap(), expected);
+
+        let latin_1 = b"# Log\nZo\xeb\n";
+        let error = append(latin_1).unwrap_err().to_string();
+        assert!(error.contains("PROGRESS.md: line 2: "), "{error}");
+        assert_eq!(std::fs::read(&file).unwrap(), latin_1);
+    }
+
+    #[test]
     fn appends_and_refuses_once_history_was_lost() {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("PROGRESS.md");

@@ -463,8 +463,24 @@ mod tests {
             let list = Registry::parse("? oc label node *\noc label *\ngh *");
             assert_eq!(Registry::read(&file).unwrap(), list);
         }
-        std::fs::write(&file, b"# Zo\xeb\ngh *").unwrap();
-        assert_eq!(Registry::read(&file).unwrap(), Registry::parse("gh *"));
+    }
+
+    #[test]
+    fn a_file_that_cannot_be_decoded_approves_nothing_and_is_not_extended() {
+        let folder = tempfile::tempdir().unwrap();
+        let file = folder.path().join("approved.txt");
+        for saved in [
+            &b"gh *\n? gh repo * # Zo\xeb"[..],
+            b"\n\0?\0 \0g\0h\0",
+            b"\xff\xfe\n\0?",
+        ] {
+            std::fs::write(&file, saved).unwrap();
+            let appended = Registry::append(&file, "oc *", "2026-02-03", "why");
+            for error in [Registry::read(&file).unwrap_err(), appended.unwrap_err()] {
+                assert!(error.to_string().starts_with("line 2: "), "{error}");
+            }
+            assert_eq!(std::fs::read(&file).unwrap(), saved);
+        }
     }
 
     #[test]

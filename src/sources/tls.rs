@@ -18,6 +18,8 @@ use rustls::{
 };
 use sha2::{Digest, Sha256};
 
+use crate::text_file;
+
 /// An error while setting up TLS.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum TlsError {
@@ -277,7 +279,9 @@ fn roots(ca_file: Option<&Path>) -> Result<RootCertStore, TlsError> {
         let mut roots = RootCertStore::empty();
         let fail = |reason: String| TlsError::CaFile(path.display().to_string(), reason);
         let bytes = std::fs::read(path).map_err(|err| fail(err.to_string()))?;
-        let added = CertificateDer::pem_slice_iter(&bytes)
+        // The comments between certificates may be in any encoding.
+        let pem = text_file::decode_lossy(&bytes).text;
+        let added = CertificateDer::pem_slice_iter(pem.as_bytes())
             .filter_map(Result::ok)
             .filter(|certificate| roots.add(certificate.clone()).is_ok())
             .count();

@@ -174,7 +174,37 @@ impl Scan {
     }
 }
 
-/// What is not text has none, such as a file that git-crypt has encrypted.
+/// What is not text has none, such as a file that git-crypt has encrypted. A text that the decoder
+/// refuses is searched too, because its secrets would be pushed all the same.
 pub(super) fn secrets_in(path: &str, contents: &[u8]) -> Vec<FileSecret> {
-    text_file::decode(contents).map_or_else(|_| Vec::new(), |text| secrets_in_file(path, &text))
+    let marked = text_file::missing_mark(contents).map(|mark| [mark, contents].concat());
+    let contents = marked.as_deref().unwrap_or(contents);
+    if text_file::is_binary(contents) {
+        return Vec::new();
+    }
+    let text = text_file::decode_lossy(contents).text;
+    if text.contains('\0') {
+        return Vec::new();
+    }
+    secrets_in_file(path, &text)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_text_that_cannot_be_decoded_is_still_searched() {
+        let line = "DB_PASSWORD=Zx81kqPw7Lm2Rt\r\n";
+        let wide = |unit: fn(u16) -> [u8; 2]| Vec::from_iter(line.encode_utf16().flat_map(unit));
+        for contents in [
+            [line.as_bytes(), b"# Zo\xeb"].concat(),
+            b"DB_PASSWORD=Zx81kq\xfcPw7Lm2Rt".to_vec(),
+            wide(u16::to_le_bytes),
+            wide(u16::to_be_bytes),
+        ] {
+            assert_eq!(secrets_in(".env", &contents).len(), 1, "{contents:?}");
+        }
+        assert!(secrets_in(".env", format!("\0GITCRYPT\0\n{line}").as_bytes()).is_empty());
+    }
 }

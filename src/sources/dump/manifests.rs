@@ -107,7 +107,13 @@ struct TextVisitor<'a> {
 
 impl files::FileSink for TextVisitor<'_> {
     fn file(&mut self, origin: Origin, body: Vec<u8>) {
-        for reason in (self.visit)(&origin, &text::decode(&body)) {
+        let decoded = text::decode(&body);
+        if let Some(error) = decoded.error
+            && contents::mentions_objects(&decoded.text)
+        {
+            self.skip(&origin.name, error.to_string());
+        }
+        for reason in (self.visit)(&origin, &decoded.text) {
             self.skip(&origin.name, reason);
         }
     }

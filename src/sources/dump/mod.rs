@@ -154,7 +154,7 @@ impl FileSink for Builder {
     fn log(&mut self, key: LogKey, tail: &[u8]) {
         // must-gather leaves an empty file if it had to fetch the log another way.
         if self.logs.at(&key).is_none() || !tail.is_empty() {
-            let text = text::decode(tail);
+            let text = text::decode(tail).text;
             let kept = logs::log_tail(text.as_bytes());
             let times = logs::stripped_times(&text, &kept);
             let is_shortened =

@@ -125,7 +125,20 @@ pub(super) struct Reader {
 impl Reader {
     /// Parses the objects, lists, statistics and logs in a text file.
     pub(super) fn file(&mut self, origin: &Origin, body: &[u8]) -> FileContents {
-        let text = text::decode(body);
+        let decoded = text::decode(body);
+        let mut contents = self.text(origin, &decoded.text);
+        // A program may log any bytes.
+        let is_data =
+            contents.bare_log.is_none() && (!contents.is_empty() || origin.promises_data());
+        if let Some(error) = decoded.error
+            && is_data
+        {
+            contents.skipped.push(error.to_string());
+        }
+        contents
+    }
+
+    fn text(&mut self, origin: &Origin, text: &str) -> FileContents {
         // Finding the end of a JSON document takes a pass on one core, and most files have only one.
         if text.starts_with('{')
             && let Some(list) = self.list(printed::json(text.as_bytes()))
@@ -134,7 +147,7 @@ impl Reader {
         }
         let mut all = FileContents::default();
         let (mut has_documents, mut malformed, mut other_error) = (false, 0, None);
-        for part in parts::split(&text) {
+        for part in parts::split(text) {
             has_documents |= part.form != Form::Text;
             let Err(err) = self.part(origin, &part, &mut all) else {
                 continue;
@@ -149,7 +162,7 @@ impl Reader {
             }
             malformed += 1;
             if malformed == MAX_MALFORMED {
-                if contents::mentions_objects(&text) {
+                if contents::mentions_objects(text) {
                     let reason = format!("{malformed} malformed documents; the rest is not read");
                     all.skipped.push(reason);
                 }
@@ -157,17 +170,16 @@ impl Reader {
             }
         }
         if all.is_empty() && all.logs.is_empty() && origin.is_root {
-            all.pasted_events = event_table::section(&text);
-            if all.is_empty() && messages::is_log(&text) {
-                return FileContents::bare_log(origin, &text);
+            all.pasted_events = event_table::section(text);
+            if all.is_empty() && messages::is_log(text) {
+                return FileContents::bare_log(origin, text);
             }
         }
         if all.is_empty() && all.skipped.is_empty() {
             all.skipped
                 .extend(other_error.filter(|_| origin.promises_objects()));
             if !has_documents && origin.promises_data() {
-                all.skipped
-                    .extend(why_no_documents(&text).map(String::from));
+                all.skipped.extend(why_no_documents(text).map(String::from));
             }
         }
         all

@@ -16,7 +16,10 @@ use super::{
     origin::{Naming, Origin, is_tool_folder},
     text,
 };
-use crate::domain::{CompactSort, LogKey};
+use crate::{
+    domain::{CompactSort, LogKey},
+    text_file,
+};
 use archive::Format;
 #[cfg(test)]
 pub(super) use body::CHUNK_BYTES;
@@ -254,7 +257,11 @@ impl Walk<'_> {
 /// # Errors
 /// When its name promises data that it cannot hold.
 fn is_wanted(origin: &Origin, head: &[u8], size: Option<u64>) -> io::Result<bool> {
-    let head = text::decode(head);
+    let lacks_mark = text_file::missing_mark(head).is_some();
+    let head = text::decode(head).text;
+    if lacks_mark && contents::may_hold_objects(origin, &head.replace('\0', "")) {
+        return Err(text_file::NotText::Nul { line: 1 }.into());
+    }
     // A log has a run of NULs where it was truncated while its program went on writing.
     let mut runs = head.split('\0').filter(|run| !run.is_empty());
     let is_text =

@@ -3,6 +3,8 @@
 use rustls::pki_types::CertificateDer;
 use secrecy::SecretString;
 
+use crate::text_file;
+
 /// The token and the certificate authorities of a context.
 pub(crate) struct ClusterCredentials {
     /// The address of the API server that they belong to.
@@ -31,7 +33,10 @@ impl ClusterCredentials {
     /// Returns the bearer token; `None` if the context authenticates in another way.
     pub(crate) async fn token(&self) -> Option<SecretString> {
         match &self.token_file {
-            Some(file) => Some(tokio::fs::read_to_string(file).await.ok()?.trim().into()),
+            Some(file) => {
+                let bytes = tokio::fs::read(file).await.ok()?;
+                Some(text_file::decode(&bytes).ok()?.trim().into())
+            }
             None => self.token.clone(),
         }
     }

@@ -16,7 +16,7 @@ use super::{
     tls::Tls,
     transport,
 };
-use crate::domain::CompactSort;
+use crate::{domain::CompactSort, text_file};
 
 /// The authentication method of a user without credentials.
 const NO_AUTH: &str = "none";
@@ -474,7 +474,7 @@ fn load_token_file(mut user: AuthInfo) -> Result<AuthInfo, EntryError> {
     let Some(path) = user.token_file.take() else {
         return Ok(user);
     };
-    match std::fs::read_to_string(&path) {
+    match text_file::read(path.as_ref()) {
         Ok(text) if text.trim().is_empty() => {}
         Ok(text) => user.token = Some(text.trim().to_owned().into()),
         Err(source) if user.token.is_none() => return Err(EntryError::TokenFile { path, source }),

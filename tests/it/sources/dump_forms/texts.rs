@@ -39,23 +39,31 @@ fn documents_are_found_among_other_text() {
         let wide = |text: &str, bytes: fn(u16) -> [u8; 2]| -> Vec<u8> {
             text.encode_utf16().flat_map(bytes).collect()
         };
-        let marked = wide(&format!("\u{feff}{windows}"), u16::to_le_bytes);
-        assert_pods(&format!("{nth}-le.txt"), &marked, 2);
+        let marked = format!("\u{feff}{windows}");
+        assert_pods(
+            &format!("{nth}-le.txt"),
+            &wide(&marked, u16::to_le_bytes),
+            2,
+        );
         assert_pods(
             &format!("{nth}-be.txt"),
-            &wide(&windows, u16::to_be_bytes),
+            &wide(&marked, u16::to_be_bytes),
             2,
         );
     }
 }
 
 #[test]
-fn latin_1_is_read() {
-    let dump = read_files(&[(
-        "a.yaml",
-        b"apiVersion: v1\nkind: Node\nmetadata:\n  name: gr\xfcn\n",
-    )]);
-    assert!(dump.inventory.nodes.find("", "grün").is_some());
+fn other_encodings_are_named_with_the_line() {
+    let latin_1 = b"apiVersion: v1\nkind: Node\nmetadata:\n  name: a # gr\xfcn\n";
+    assert_skipped("a.yaml", latin_1, "line 4: an invalid character");
+    let dump = read_files(&[("a.yaml", latin_1)]);
+    assert!(dump.inventory.nodes.find("", "a").is_some());
+
+    let unmarked = Vec::from_iter(pod_yaml("a").encode_utf16().flat_map(u16::to_be_bytes));
+    for name in ["a.yaml", "a.txt"] {
+        assert_skipped(name, &unmarked, "line 1: a NUL character");
+    }
 }
 
 #[test]

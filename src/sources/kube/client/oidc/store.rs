@@ -17,7 +17,7 @@ use super::{ID_TOKEN, OidcError, Settings};
 use crate::{
     domain::edit::{EditOp, FieldEdit, FieldPath},
     sources::kube::client::kubeconfig_file,
-    yaml,
+    text_file, yaml,
 };
 
 /// The longest wait for kubectl to finish writing the file.
@@ -101,12 +101,12 @@ impl Store {
     pub(super) async fn save(&self, changes: &[(&str, &str)]) -> Result<(), OidcError> {
         // The old refresh token is used up by now, so a lock that stays does not stop this.
         let _lock = WriteLock::take(&self.path).await;
-        let text = self.edited(changes).map_err(|err| self.error(err))?;
-        let staged = self.stage(&text).map_err(|err| self.error(err))?;
+        let bytes = self.edited(changes).map_err(|err| self.error(err))?;
+        let staged = self.stage(&bytes).map_err(|err| self.error(err))?;
         match staged.persist(&self.target) {
             Ok(_) => Ok(()),
             // A file that is mounted into a container cannot be replaced.
-            Err(_) => fs::write(&self.target, text).map_err(|err| self.error(err)),
+            Err(_) => fs::write(&self.target, bytes).map_err(|err| self.error(err)),
         }
     }
 
@@ -115,9 +115,10 @@ impl Store {
         OidcError::Save { path, source }
     }
 
-    /// Returns the text of the file with the changes.
-    fn edited(&self, changes: &[(&str, &str)]) -> io::Result<String> {
-        let text = fs::read_to_string(&self.target)?;
+    /// Returns the file with the changes, in its encoding.
+    fn edited(&self, changes: &[(&str, &str)]) -> io::Result<Vec<u8>> {
+        let original = fs::read(&self.target)?;
+        let text = text_file::decode(&original)?;
         let user = FieldPath::of(&["users"]).item("name", self.user.as_str());
         let edits: Vec<FieldEdit> = changes
             .iter()
@@ -130,7 +131,7 @@ impl Store {
             for edit in &edits {
                 edit.apply(&mut json).map_err(io::Error::other)?;
             }
-            return Ok(format!("{json:#}\n"));
+            return Ok(text_file::encode_like(&original, &format!("{json:#}\n")));
         }
         let documents =
             yaml::edit::documents(&text).map_err(|err| io::Error::other(err.to_string()))?;
@@ -138,17 +139,19 @@ impl Store {
             .iter()
             .position(|document| user.get(document).is_some());
         let document = document.ok_or_else(|| io::Error::other("the user was removed"))?;
-        yaml::edit::apply(&text, document, &edits).map_err(|err| io::Error::other(err.to_string()))
+        let edited = yaml::edit::apply(&text, document, &edits)
+            .map_err(|err| io::Error::other(err.to_string()))?;
+        Ok(text_file::encode_like(&original, &edited))
     }
 
     /// Writes a file beside the kubeconfig, with its owner and mode.
-    fn stage(&self, text: &str) -> io::Result<NamedTempFile> {
+    fn stage(&self, bytes: &[u8]) -> io::Result<NamedTempFile> {
         let old = fs::metadata(&self.target)?;
         let mut file = NamedTempFile::new_in(parent(&self.target))?;
         // Only root may give a file away.
         fchown(file.as_file(), Some(old.uid()), Some(old.gid())).ok();
         file.as_file().set_permissions(old.permissions())?;
-        file.write_all(text.as_bytes())?;
+        file.write_all(bytes)?;
         file.as_file().sync_all()?;
         Ok(file)
     }
