@@ -1,10 +1,15 @@
 //! Reads a text file that a person saved, and encodes a new text in the same way.
 //!
-//! A file is UTF-8, unless its byte order mark says that it is UTF-16.
+//! A file is UTF-8, unless its byte order mark says that it is UTF-16. [`replace`] writes any file
+//! in one step.
+
+mod atomic;
 
 use std::{borrow::Cow, io, iter, path::Path};
 
 use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE};
+
+pub(crate) use atomic::{Mode, Staged, replace};
 
 const EXPECTED: &str = "expected text in UTF-8, or in UTF-16 with a byte order mark";
 

@@ -2,20 +2,18 @@
 
 use std::{
     fs::{self, File, TryLockError},
-    io::{self, Write},
-    os::unix::fs::{MetadataExt, fchown},
+    io,
     path::{Path, PathBuf},
     thread,
     time::{Duration, Instant},
 };
 
-use tempfile::NamedTempFile;
 use toml_edit::{DocumentMut, Item, RawString, Table, TableLike, Value};
 
 use super::{ConfigError, expand, locate::error_at_offset, parse_all, sections::RepositoryConfig};
 use crate::{
     text::git_url::{same_repository, without_credentials},
-    text_file,
+    text_file::{self, Mode, Staged},
 };
 
 /// The number of symbolic links that Linux follows.
@@ -168,14 +166,12 @@ impl ConfigEditor {
         let directory = File::open(parent).map_err(failed)?;
         lock_briefly(&directory);
         let bytes = text_file::encode_like(self.original.as_deref().unwrap_or_default(), &text);
-        let staged = stage(parent, &target, &bytes).map_err(failed)?;
+        check_writable(&target).map_err(failed)?;
+        let staged = Staged::new(&target, &bytes, Mode::KeptOr(0o600)).map_err(failed)?;
         if read_if_present(&target).map_err(failed)? != self.original {
             return Err(EditError::Changed(self.path.clone()));
         }
-        staged.persist(&target).map_err(|err| failed(err.error))?;
-        // the file is replaced by now, so a failure must not be reported as "not saved"
-        directory.sync_all().ok();
-        Ok(())
+        staged.commit().map_err(failed)
     }
 }
 
@@ -266,29 +262,20 @@ fn follow_links(path: &Path) -> io::Result<PathBuf> {
     Err(io::Error::other("too many levels of symbolic links"))
 }
 
-/// Writes a file in `directory` with the owner and mode of `target`, or else with mode 0600.
-fn stage(directory: &Path, target: &Path, bytes: &[u8]) -> io::Result<NamedTempFile> {
-    let mut file = NamedTempFile::new_in(directory)?;
-    if let Ok(old) = fs::metadata(target) {
-        // a rename would ignore the permissions of the file that it replaces
-        if old.permissions().readonly() {
-            return Err(io::Error::other("the file is read-only"));
-        }
-        File::options().append(true).open(target)?;
-        // only root may give a file away
-        fchown(file.as_file(), Some(old.uid()), Some(old.gid())).ok();
-        file.as_file().set_permissions(old.permissions())?;
+/// A rename would ignore the permissions of the file that it replaces.
+fn check_writable(target: &Path) -> io::Result<()> {
+    match fs::metadata(target) {
+        Ok(old) if old.permissions().readonly() => Err(io::Error::other("the file is read-only")),
+        Ok(_) => File::options().append(true).open(target).map(drop),
+        Err(_) => Ok(()),
     }
-    file.write_all(bytes)?;
-    file.as_file().sync_all()?;
-    Ok(file)
 }
 
 #[cfg(test)]
 mod tests {
     use std::{
         fs::Permissions,
-        os::unix::fs::{PermissionsExt, symlink},
+        os::unix::fs::{MetadataExt, PermissionsExt, symlink},
     };
 
     use tempfile::TempDir;

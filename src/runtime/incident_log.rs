@@ -6,6 +6,7 @@ use crate::{
     domain::Time,
     insight::incidents::life::{ClusterSummary, Episode, IncidentLog, Look},
     inventory::Inventory,
+    text_file::{self, Mode},
 };
 use jiff::SignedDuration;
 use serde::{Deserialize, Serialize};
@@ -13,7 +14,7 @@ use serde_json::Value;
 use sha2::{Digest, Sha256};
 use std::{
     fs::{self, File, TryLockError},
-    io::{self, Write},
+    io,
     os::unix::fs::OpenOptionsExt,
     path::{Path, PathBuf},
     sync::Arc,
@@ -241,11 +242,7 @@ fn write_summary(log: &Path, summary: &ClusterSummary, was_read: bool) -> io::Re
 }
 
 fn replace(path: &Path, text: &str) -> io::Result<()> {
-    let mut next = tempfile::NamedTempFile::new_in(directory(path))?;
-    writeln!(next, "{text}")?;
-    next.as_file().sync_all()?;
-    next.persist(path)?;
-    Ok(())
+    text_file::replace(path, format!("{text}\n"), Mode::Fixed(0o600))
 }
 
 #[cfg(test)]

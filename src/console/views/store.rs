@@ -4,7 +4,7 @@
 use std::{
     collections::BTreeMap,
     fs::{self, File},
-    io::{self, Write},
+    io,
     os::unix::fs::OpenOptionsExt,
     path::Path,
     sync::mpsc::{self, Receiver},
@@ -18,6 +18,7 @@ use tokio::task::JoinHandle;
 use crate::{
     domain::is_dns_label,
     text::{clean_whole, is_view_name},
+    text_file::{self, Mode},
     tui::{Memory, MemoryChange, Remembered},
 };
 
@@ -145,9 +146,5 @@ fn update(path: &Path, changes: Vec<(String, MemoryChange)>) -> io::Result<()> {
         lines.push(serde_json::to_string(entry)?);
     }
     lines.drain(..lines.len().saturating_sub(MAX_LINES));
-    // only its owner can read a temporary file
-    let mut next = tempfile::NamedTempFile::new_in(directory)?;
-    next.write_all((lines.join("\n") + "\n").as_bytes())?;
-    next.persist(path)?;
-    Ok(())
+    text_file::replace(path, lines.join("\n") + "\n", Mode::Fixed(0o600))
 }

@@ -1,14 +1,12 @@
 //! Writes and commits the files of a patch, and no others.
 
-use std::{
-    fs,
-    io::{self, Write},
-    os::unix::fs::PermissionsExt,
-    path::Path,
-};
+use std::{fs, io, path::Path};
 
 use super::GitChangeError;
-use crate::gitops::{Checkout, FileChange, Patch, repository::git};
+use crate::{
+    gitops::{Checkout, FileChange, Patch, repository::git},
+    text_file::{self, Mode},
+};
 
 /// A commit that was made.
 pub(super) struct Commit {
@@ -104,23 +102,7 @@ pub(super) fn names(patch: &Patch) -> Vec<&str> {
 /// Replaces a file atomically and keeps its mode, or removes it if `contents` is `None`.
 fn replace(root: &Path, file: &str, contents: Option<&str>) -> Result<(), GitChangeError> {
     let path = root.join(file);
-    let write = |contents: &str| {
-        let folder = path.parent().unwrap_or(root);
-        fs::create_dir_all(folder)?;
-        // The umask reduces this mode, as for any new file.
-        let mut temporary = tempfile::Builder::new()
-            .permissions(fs::Permissions::from_mode(0o666))
-            .tempfile_in(folder)?;
-        if let Ok(existing) = fs::metadata(&path) {
-            temporary
-                .as_file()
-                .set_permissions(existing.permissions())?;
-        }
-        temporary.write_all(contents.as_bytes())?;
-        temporary.as_file().sync_all()?;
-        temporary.persist(&path)?;
-        Ok(())
-    };
+    let write = |contents: &str| text_file::replace(&path, contents, Mode::KeptOr(0o666));
     let replaced = contents.map_or_else(|| fs::remove_file(&path), write);
     replaced.map_err(|source| GitChangeError::File { path, source })
 }

@@ -4,10 +4,10 @@ use crate::{
     gitops::{Checkout, GitError, repository::git},
     redbutton::ReadOnly,
     text::shell_words,
+    text_file::{self, Mode},
 };
 use std::{
-    fs,
-    io::{self, Write},
+    fs, io,
     os::unix::fs::PermissionsExt,
     path::{Path, PathBuf},
 };
@@ -106,7 +106,7 @@ impl Hook {
             self.path.with_extension("redbutton")
         };
         let written = if is_free(&path) {
-            write(&path, &script(program, options))
+            text_file::replace(&path, script(program, options), Mode::Fixed(0o755))
         } else {
             Err(io::ErrorKind::AlreadyExists.into())
         };
@@ -133,15 +133,4 @@ if [ -t 2 ] && (exec </dev/tty) 2>/dev/null; then exec </dev/tty; fi
 exec "$program" check {options} --pre-push "$1" "$2" "$refs"
 "#
     )
-}
-
-fn write(path: &Path, script: &str) -> io::Result<()> {
-    let folder = path.parent().unwrap_or(path);
-    fs::create_dir_all(folder)?;
-    let mut file = tempfile::Builder::new()
-        .permissions(fs::Permissions::from_mode(0o755))
-        .tempfile_in(folder)?;
-    file.write_all(script.as_bytes())?;
-    file.persist(path)?;
-    Ok(())
 }

@@ -3,14 +3,17 @@
 //! file exists while the guard was last seen to hold.
 
 use std::{
-    fs,
-    io::{self, Write},
+    fs, io,
     path::{Path, PathBuf},
 };
 
 use sha2::{Digest, Sha256};
 
-use crate::{inventory::KeepChoice, mask::Masked};
+use crate::{
+    inventory::KeepChoice,
+    mask::Masked,
+    text_file::{self, Mode},
+};
 
 /// Returns the file for an API server in a state directory.
 pub(crate) fn file(state: &Path, server: &str) -> PathBuf {
@@ -71,11 +74,7 @@ pub(crate) fn remember_guard(file: &Path, holds: bool) {
 }
 
 fn replace(file: &Path, text: &str) -> io::Result<()> {
-    let folder = file.parent().unwrap_or(Path::new("."));
-    fs::create_dir_all(folder)?;
-    let mut next = tempfile::NamedTempFile::new_in(folder)?;
-    next.write_all(text.as_bytes())?;
-    next.persist(file)?.sync_all()
+    text_file::replace(file, text, Mode::Fixed(0o600))
 }
 
 #[cfg(test)]

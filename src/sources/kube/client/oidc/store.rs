@@ -2,22 +2,21 @@
 
 use std::{
     fs::{self, File},
-    io::{self, Write},
-    os::unix::fs::{MetadataExt, fchown},
+    io,
     path::{Path, PathBuf},
     time::Duration,
 };
 
 use kube::config::AuthInfo;
 use serde_json::Value;
-use tempfile::NamedTempFile;
 use tokio::time::{Instant, sleep};
 
 use super::{ID_TOKEN, OidcError, Settings};
 use crate::{
     domain::edit::{EditOp, FieldEdit, FieldPath},
     sources::kube::client::kubeconfig_file,
-    text_file, yaml,
+    text_file::{self, Mode, Staged},
+    yaml,
 };
 
 /// The longest wait for kubectl to finish writing the file.
@@ -103,11 +102,9 @@ impl Store {
         let _lock = WriteLock::take(&self.path).await;
         let bytes = self.edited(changes).map_err(|err| self.error(err))?;
         let staged = self.stage(&bytes).map_err(|err| self.error(err))?;
-        match staged.persist(&self.target) {
-            Ok(_) => Ok(()),
-            // A file that is mounted into a container cannot be replaced.
-            Err(_) => fs::write(&self.target, bytes).map_err(|err| self.error(err)),
-        }
+        // A file that is mounted into a container cannot be replaced.
+        let saved = staged.commit().or_else(|_| fs::write(&self.target, bytes));
+        saved.map_err(|err| self.error(err))
     }
 
     fn error(&self, source: io::Error) -> OidcError {
@@ -145,15 +142,8 @@ impl Store {
     }
 
     /// Writes a file beside the kubeconfig, with its owner and mode.
-    fn stage(&self, bytes: &[u8]) -> io::Result<NamedTempFile> {
-        let old = fs::metadata(&self.target)?;
-        let mut file = NamedTempFile::new_in(parent(&self.target))?;
-        // Only root may give a file away.
-        fchown(file.as_file(), Some(old.uid()), Some(old.gid())).ok();
-        file.as_file().set_permissions(old.permissions())?;
-        file.write_all(bytes)?;
-        file.as_file().sync_all()?;
-        Ok(file)
+    fn stage(&self, bytes: &[u8]) -> io::Result<Staged> {
+        Staged::new(&self.target, bytes, Mode::KeptOr(0o600))
     }
 }
 
