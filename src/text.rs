@@ -11,6 +11,7 @@ use std::{borrow::Cow, ops::Range};
 use unicode_segmentation::UnicodeSegmentation;
 use unicode_truncate::UnicodeTruncateStr;
 use unicode_width::{UnicodeWidthChar, UnicodeWidthStr};
+use wildmatch::WildMatchPattern;
 
 use crate::domain::Time;
 pub use crate::domain::{bytes, seconds};
@@ -92,6 +93,13 @@ pub(crate) fn shell_words(texts: &[impl AsRef<str>]) -> String {
 pub(crate) fn is_view_name(text: &str) -> bool {
     let is_allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '-');
     text.starts_with(|c: char| c.is_ascii_alphabetic()) && text.chars().all(is_allowed)
+}
+
+/// Whether `text` matches `pattern`, in which `*` matches any text. `?` and `[` are ordinary
+/// characters, because more wildcards would widen the stored approvals.
+pub(crate) fn glob_matches(pattern: &str, text: &str) -> bool {
+    // The crate requires a wildcard for one character. No pattern has a NUL.
+    WildMatchPattern::<'*', '\0'>::new(pattern).matches(text)
 }
 
 /// Whether each byte of a text takes one cell, which is nearly always the case.
@@ -365,6 +373,20 @@ mod tests {
             ("\x1b[0m\na", "\na"),
         ] {
             assert_eq!(without_escapes(text), expected);
+        }
+    }
+
+    #[test]
+    fn a_star_is_the_only_wildcard() {
+        for (pattern, text, expected) in [
+            ("oc get *", "oc get pods/a -o yaml", true),
+            ("a*b*c", "abc", true),
+            ("a*a", "a", false),
+            ("oc get po?", "oc get pod", false),
+            ("oc get [p]od", "oc get pod", false),
+            ("curl a?b=[1]*", "curl a?b=[1]", true),
+        ] {
+            assert_eq!(glob_matches(pattern, text), expected, "{pattern}");
         }
     }
 

@@ -4,7 +4,11 @@
 
 use std::{fmt, io, path::Path};
 
-use crate::{domain::Kind, text::clean_whole, text_file};
+use crate::{
+    domain::Kind,
+    text::{clean_whole, glob_matches},
+    text_file,
+};
 
 /// The result of looking up a command in the registry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -269,7 +273,8 @@ fn limits(entry: &Entry, arguments: &[&str]) -> bool {
     let mut given = arguments.iter().flat_map(|word| word.split('/'));
     wanted.all(|pattern| {
         let kind = Kind::typed(pattern);
-        let is_same = |word| glob(pattern, word) || kind.is_some() && Kind::typed(word) == kind;
+        let is_same =
+            |word| glob_matches(pattern, word) || kind.is_some() && Kind::typed(word) == kind;
         given
             .next()
             .is_some_and(|list| list.split(',').any(is_same))
@@ -282,7 +287,8 @@ fn approves(entry: &Entry, words: &[&str]) -> Option<(Approval, String)> {
         let text = words.join(" ");
         // `oc get *` also matches a bare `oc get`.
         let alone = pattern.strip_suffix(" *").is_some_and(|head| head == text);
-        (alone || glob(&pattern, &text)).then(|| (Approval::Approved, entry.pattern.clone()))
+        (alone || glob_matches(&pattern, &text))
+            .then(|| (Approval::Approved, entry.pattern.clone()))
     } else if entry
         .words
         .iter()
@@ -295,26 +301,6 @@ fn approves(entry: &Entry, words: &[&str]) -> Option<(Approval, String)> {
             entry.words.len() <= words.len() && entry.words.iter().zip(words).all(|(a, b)| a == b);
         same.then(|| (Approval::Exact, entry.pattern.clone()))
     }
-}
-
-/// Matches `text` against a pattern in which `*` matches any text, including the empty string.
-fn glob(pattern: &str, text: &str) -> bool {
-    let mut pieces = pattern.split('*');
-    let Some(mut rest) = pieces.next().and_then(|head| text.strip_prefix(head)) else {
-        return false;
-    };
-    let pieces: Vec<&str> = pieces.collect();
-    for (nth, piece) in pieces.iter().enumerate() {
-        let last = nth + 1 == pieces.len();
-        if last {
-            return piece.is_empty() || rest.ends_with(piece);
-        }
-        match rest.find(piece) {
-            Some(at) => rest = &rest[at + piece.len()..],
-            None => return false,
-        }
-    }
-    rest.is_empty()
 }
 
 #[cfg(test)]

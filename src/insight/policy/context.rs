@@ -4,12 +4,12 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use super::{
     Extras, is_local_class, is_shared_class,
-    wildcard::glob_matches,
     workload::{PolicyWorkload, workloads},
 };
 use crate::{
     domain::{App, Claim, Custom, HasMeta, Profile, Text, Time},
     inventory::{Inventory, Table},
+    text::glob_matches,
 };
 
 /// Patterns that match the platform's own namespaces.

@@ -23,7 +23,6 @@ mod rules;
 mod score;
 mod storage_classes;
 mod suppress;
-pub(crate) mod wildcard;
 mod workload;
 
 use std::collections::BTreeMap;

@@ -2,11 +2,11 @@
 
 use jiff::{civil::Date, tz::TimeZone};
 
-use super::{
-    Finding, Place, Severity, Suppressed, finding_builder::ownerless_finding,
-    wildcard::glob_matches,
+use super::{Finding, Place, Severity, Suppressed, finding_builder::ownerless_finding};
+use crate::{
+    domain::{Kind, ObjectRef, Time},
+    text::glob_matches,
 };
-use crate::domain::{Kind, ObjectRef, Time};
 
 /// A configuration entry that accepts matching findings.
 #[derive(Clone, Debug, PartialEq, Eq)]

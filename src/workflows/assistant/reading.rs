@@ -5,12 +5,11 @@ use crate::{
     domain::{LogKey, ObjectRef, Text},
     insight::{
         evidence::{EvidenceBundle, Format, Piece},
-        policy::wildcard::glob_matches,
         suggestion::{ReadRequest, Reading, find_object},
     },
     mask::Masked,
     runtime::{context::Ctx, snapshot::Snapshot},
-    text::clean,
+    text::{clean, glob_matches},
     workflows::evidence::{self, PieceError},
 };
 

@@ -14,7 +14,6 @@ use crate::{
             finding_builder::ownerless_finding,
             patch::patch,
             pvc_users::{is_used, mounts_claim, used_by_databases},
-            wildcard::glob_matches,
         },
         volumes::{
             backup::{BackupStatus, Backups},
@@ -27,6 +26,7 @@ use crate::{
         },
     },
     inventory::KeepChoice,
+    text::glob_matches,
 };
 
 const BACKUP_LABEL: &str = "velero.io/backup";

@@ -6,8 +6,8 @@ use serde::Deserialize;
 
 use crate::{
     domain::{Backend, Claim, Custom, Labels, json::text},
-    insight::policy::wildcard::glob_matches,
     inventory::Inventory,
+    text::glob_matches,
 };
 
 static KNOWN: LazyLock<Known> = LazyLock::new(|| {

@@ -4,9 +4,8 @@
 use super::RETAIN;
 use crate::{
     domain::{Kind, ObjectRef, StorageClass, fate::ObjectOptions},
-    insight::policy::wildcard::glob_matches,
     inventory::Inventory,
-    text::shell_word,
+    text::{glob_matches, shell_word},
 };
 
 /// The provisioner of a class whose PVs are made by hand, each with its own policy.

@@ -9,11 +9,9 @@ use std::fmt;
 
 use crate::{
     domain::{Claim, CompactSort, Key, Kind, Meta, Object, Profile, Time, Volume},
-    insight::{
-        policy::wildcard::glob_matches,
-        volumes::backup::{BackupStatus, Backups, Coverage},
-    },
+    insight::volumes::backup::{BackupStatus, Backups, Coverage},
     inventory::{Exclusions, Inventory, Supplement},
+    text::glob_matches,
 };
 
 use note::UseNote;

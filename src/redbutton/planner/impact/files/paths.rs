@@ -5,7 +5,7 @@ use std::path::{Component, Path};
 use super::Destroyed;
 use crate::{
     domain::{Container, Text},
-    insight::policy::wildcard::glob_matches,
+    text::glob_matches,
 };
 
 /// Directories for temporary files, the kernel and programs, from which no image links to its data.
