@@ -5,6 +5,7 @@
 //! `managedFields`, only the last writers of a workload's replicas and pod template are kept.
 
 mod argocd;
+mod backoff;
 mod before_after;
 pub(crate) mod cidr;
 mod command_rule;
@@ -37,6 +38,7 @@ pub(crate) mod user_command;
 pub use argocd::app::*;
 pub use argocd::detail::*;
 pub use argocd::operation::*;
+pub(crate) use backoff::Backoff;
 pub(crate) use before_after::{BeforeAfter, Side};
 pub(crate) use command_rule::CommandRule;
 pub(crate) use declared::{Declared, DeclaredApp, Documents, application_set, repo_path};

@@ -16,7 +16,9 @@ use serde_json::Value;
 use tokio::{sync::mpsc, task::JoinSet, time::Instant};
 
 use crate::{
-    domain::{App, AppVia, Key, Object, Text, Time, key_of_instance, namespace_there, redacted},
+    domain::{
+        App, AppVia, Backoff, Key, Object, Text, Time, key_of_instance, namespace_there, redacted,
+    },
     inventory::{ObjectChange, SourceId, SourceState, SourceStatus, Update},
     sources::{
         kube::{Json, Translator},
@@ -37,8 +39,8 @@ pub use settings::{ArgoSettings, Credentials, Session};
 
 /// Interval between health checks.
 const HEALTH_CHECK_INTERVAL: Duration = Duration::from_secs(3);
-/// Maximum backoff after failures.
-const MAX_BACKOFF: Duration = Duration::from_secs(30);
+/// Backoff after failures.
+const BACKOFF: Backoff = Backoff::from_secs(1, 30);
 /// Backoff after a rejected password. Five wrong passwords within 300 s lock the account.
 const PASSWORD_BACKOFF: Duration = Duration::from_secs(90);
 /// Backoff after a rejected token, which cannot lock the account.
@@ -126,7 +128,7 @@ async fn run(settings: ArgoSettings, qualify_keys: bool, tx: mpsc::Sender<Update
             return;
         }
     };
-    let mut backoff = Duration::from_secs(1);
+    let mut failures = 0;
     loop {
         let started = Instant::now();
         let ended = tokio::select! {
@@ -142,22 +144,27 @@ async fn run(settings: ArgoSettings, qualify_keys: bool, tx: mpsc::Sender<Update
             }
             Err(err) => err,
         };
-        if matches!(err, ArgoError::Refused(_) | ArgoError::Login(_)) {
+        let backoff = if matches!(err, ArgoError::Refused(_) | ArgoError::Login(_)) {
             client.log_out();
-            backoff = match settings.credentials {
+            // Whatever fails next waits the longest, because each attempt may log in.
+            failures = u32::MAX;
+            match settings.credentials {
                 Credentials::Password { .. } => PASSWORD_BACKOFF,
                 Credentials::Token(_) | Credentials::Cli { .. } => TOKEN_BACKOFF,
-            };
-        } else if started.elapsed() > MAX_BACKOFF {
+            }
+        } else {
             // The session was healthy for a while, so reset the backoff.
-            backoff = Duration::from_secs(1);
-        }
+            if started.elapsed() > BACKOFF.longest {
+                failures = 0;
+            }
+            BACKOFF.delay(failures)
+        };
         let wait = backoff.mul_f64(1.0 + fastrand::f64() / 5.0);
         tracing::debug!(instance = settings.name, error = ?redacted(&err), retry_ms = wait.as_millis(), "session failed");
         if !watcher.report_failure(&err, Some(wait)).await {
             return;
         }
-        backoff = (backoff * 2).min(MAX_BACKOFF);
+        failures = failures.saturating_add(1);
         tokio::select! {
             () = tokio::time::sleep(wait) => {}
             () = watcher.tx.closed() => return,

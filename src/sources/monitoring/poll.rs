@@ -20,7 +20,7 @@ use super::{
     state::{Event, Failure, Outcome, Reading, State},
 };
 use crate::{
-    domain::{Time, UsageHistory},
+    domain::{Backoff, Time, UsageHistory},
     inventory::MonitoringUpdate,
     sources::resume::resumed,
 };
@@ -208,8 +208,11 @@ fn repeat<T, F: Future<Output = Reading<T>>>(
 
 /// Returns the delay after a failure that follows `failures` others.
 fn backoff(interval: Duration, failures: u32) -> Duration {
-    let delay = FIRST_RETRY.saturating_mul(2_u32.saturating_pow(failures));
-    delay.min(RETRY_LIMIT.max(interval))
+    let backoff = Backoff {
+        first: FIRST_RETRY,
+        longest: RETRY_LIMIT.max(interval),
+    };
+    backoff.delay(failures)
 }
 
 #[cfg(test)]

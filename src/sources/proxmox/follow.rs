@@ -20,20 +20,18 @@ use super::{
     settings::{HostReads, ProxmoxSettings},
 };
 use crate::{
-    domain::PveState,
+    domain::{Backoff, PveState},
     inventory::Update,
     sources::{resume::resumed, timeout::RequestTimeout},
 };
 
 /// Maximum poll interval while a task is running.
 const BUSY_INTERVAL: Duration = Duration::from_secs(3);
-/// Half of the first delay after a failure. The delay doubles with each failure.
-const BASE_BACKOFF: Duration = Duration::from_secs(1);
+/// Delay after a failure.
+const BACKOFF: Backoff = Backoff::from_secs(2, 30);
 /// Delay after the credentials were rejected. A tool that monitors the host's log may ban clients
 /// that retry too often.
 const AUTH_FAILURE_DELAY: Duration = Duration::from_secs(15);
-/// Maximum delay after failures.
-const MAX_BACKOFF: Duration = Duration::from_secs(30);
 /// Maximum time that news waits for the requests that are running. Most end sooner, so that a task
 /// and its effects arrive together.
 const MAX_HOLD: Duration = Duration::from_secs(2);
@@ -158,9 +156,7 @@ fn backoff(installation: &str, err: &PveError, failures: u32) -> Duration {
     let delay = if matches!(err, PveError::Refused(_) | PveError::Login(..)) {
         AUTH_FAILURE_DELAY
     } else {
-        BASE_BACKOFF
-            .saturating_mul(1 << failures.min(5))
-            .min(MAX_BACKOFF)
+        BACKOFF.delay(failures.saturating_sub(1))
     };
     // Add up to 10% of jitter so that several hosts are not polled at the same moment.
     let pause = delay.mul_f64(1.0 + fastrand::f64() / 10.0);

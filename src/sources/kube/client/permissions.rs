@@ -11,15 +11,17 @@ use super::{
     http::{Getter, ReadError},
 };
 use crate::{
-    domain::{Text, join_truncated},
+    domain::{Backoff, Text, join_truncated},
     inventory::Update,
     sources::timeout::mark_timeout,
 };
 
 /// Interval between reads, because projects and permissions change.
 const INTERVAL: Duration = Duration::from_secs(60);
-/// Delay after the first failure to list the projects. It doubles with each further one.
+/// Delay before a failed list of the projects is repeated, within one read.
 const FIRST_RETRY: Duration = Duration::from_secs(1);
+/// Delay after a read that failed.
+const BACKOFF: Backoff = Backoff::from_secs(2, INTERVAL.as_secs());
 /// Maximum number of projects to use. Each namespace costs about thirty watches.
 const MAX_PROJECTS: usize = 20;
 /// Number of dropped projects that are named.
@@ -87,17 +89,18 @@ pub(in crate::sources::kube) struct PermissionReader {
 impl PermissionReader {
     pub(in crate::sources::kube) async fn run(mut self) {
         self.needed.notified().await;
-        let (mut known, mut retry) = (Permissions::default(), FIRST_RETRY);
+        let mut known = Permissions::default();
+        let mut failures: u32 = 0;
         loop {
             known = self.read(known).await;
             self.permissions.send_if_modified(|published| {
                 published.replace(known.clone()).as_ref() != Some(&known)
             });
             let delay = if known.failure.is_some() {
-                retry = (retry * 2).min(INTERVAL);
-                retry
+                failures = failures.saturating_add(1);
+                BACKOFF.delay(failures - 1)
             } else {
-                retry = FIRST_RETRY;
+                failures = 0;
                 INTERVAL
             };
             health::pause(&mut self.health, delay).await;

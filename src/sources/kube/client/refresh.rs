@@ -14,6 +14,7 @@ use super::{
     kubeconfig::{self, ConnectError, Context, KubeSettings, Login},
     logins::{Logins, Occasion, has_expired},
 };
+use crate::domain::Backoff;
 
 /// Credentials are renewed this many seconds before they expire.
 pub(super) const RENEW_AHEAD_SECONDS: i64 = 60;
@@ -23,9 +24,8 @@ const LATE_RENEW_AHEAD_SECONDS: i64 = 5;
 /// Interval between reads of the kubeconfig while the server rejects the credentials or does not
 /// respond.
 const RELOAD_INTERVAL: Duration = Duration::from_secs(4);
-/// Initial and maximum delay between runs of a plugin whose credentials are rejected. The delay
-/// doubles each time.
-const PLUGIN_BACKOFF: [Duration; 2] = [Duration::from_secs(8), Duration::from_secs(300)];
+/// Delay between runs of a plugin whose credentials are rejected.
+const PLUGIN_BACKOFF: Backoff = Backoff::from_secs(8, 300);
 
 /// State of the connection to the server, as far as it concerns the credentials.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -104,7 +104,7 @@ pub(in crate::sources::kube) async fn keep_logged_in(
         context: context.is_from_file().then(|| context.name.clone()),
         ..settings
     };
-    let mut backoff = PLUGIN_BACKOFF[0];
+    let mut rejections = 0;
     let mut occasion = Occasion::Request;
     loop {
         let expires = match context.log_in(&logins, occasion, &getter.connections).await {
@@ -118,8 +118,14 @@ pub(in crate::sources::kube) async fn keep_logged_in(
                 None
             }
         };
-        let Some(next) =
-            next_context(&settings, &context, expires, &mut auth_state, &mut backoff).await
+        let Some(next) = next_context(
+            &settings,
+            &context,
+            expires,
+            &mut auth_state,
+            &mut rejections,
+        )
+        .await
         else {
             return;
         };
@@ -134,7 +140,7 @@ async fn next_context(
     context: &Context,
     expires: Option<Timestamp>,
     auth_state: &mut watch::Receiver<AuthState>,
-    backoff: &mut Duration,
+    rejections: &mut u32,
 ) -> Option<Context> {
     let started = tokio::time::Instant::now();
     loop {
@@ -151,15 +157,16 @@ async fn next_context(
             continue;
         };
         if !reloaded.has_same_settings(context) {
-            *backoff = PLUGIN_BACKOFF[0];
+            *rejections = 0;
             tracing::info!(reason = "the kubeconfig changed", "renewing credentials");
             return Some(reloaded);
         }
-        if state == AuthState::Rejected && context.is_renewable() && started.elapsed() >= *backoff {
-            *backoff = (*backoff * 2).min(PLUGIN_BACKOFF[1]);
+        let is_due = started.elapsed() >= PLUGIN_BACKOFF.delay(*rejections);
+        if state == AuthState::Rejected && context.is_renewable() && is_due {
+            *rejections = rejections.saturating_add(1);
             tracing::info!(
                 reason = "they are missing or rejected",
-                next_retry_ms = backoff.as_millis(),
+                next_retry_ms = PLUGIN_BACKOFF.delay(*rejections).as_millis(),
                 "renewing credentials"
             );
             return Some(reloaded);

@@ -11,7 +11,7 @@ use super::{
     retry_log::RetryLog,
     step::{Attempt, Interruption, Pause, ReadRequest, ReadStep, Refresh},
 };
-use crate::sources::kube::client::http::ReadError;
+use crate::{domain::Backoff, sources::kube::client::http::ReadError};
 
 /// If a resource version is refused again within this time, the next list waits. Otherwise a server
 /// whose history is shorter than a list takes would be listed without a pause.
@@ -35,15 +35,14 @@ pub(in crate::sources::kube) enum Priority {
 }
 
 impl Priority {
-    /// Returns the pause after a failure that follows this many others.
-    fn backoff(self, failures: u32) -> Duration {
-        let (first, longest) = match self {
-            Self::High => (Duration::from_millis(250), Duration::from_secs(6)),
-            Self::Low => (Duration::from_secs(2), Duration::from_secs(30)),
-        };
-        first
-            .saturating_mul(2_u32.saturating_pow(failures))
-            .min(longest)
+    const fn backoff(self) -> Backoff {
+        match self {
+            Self::High => Backoff {
+                first: Duration::from_millis(250),
+                longest: Duration::from_secs(6),
+            },
+            Self::Low => Backoff::from_secs(2, 30),
+        }
     }
 
     /// Returns the pause after a list that is forbidden or too large.
@@ -184,8 +183,8 @@ impl RetryPolicy {
     fn fail(&mut self, err: ReadError) -> Outcome {
         let backoff = match err {
             ReadError::Forbidden(..) => self.priority.after_refusal(),
-            ReadError::NotFound(_) | ReadError::Refused(405, _) => self.priority.backoff(u32::MAX),
-            _ => self.priority.backoff(self.failures),
+            ReadError::NotFound(_) | ReadError::Refused(405, _) => self.priority.backoff().longest,
+            _ => self.priority.backoff().delay(self.failures),
         };
         self.failures = self.failures.saturating_add(1);
         let delay = jitter(backoff).max(err.retry_after().unwrap_or_default());

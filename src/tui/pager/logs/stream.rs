@@ -11,13 +11,13 @@ use super::{
     range::TimeRange,
 };
 use crate::{
-    domain::{ContainerState, Pod, Time},
+    domain::{Backoff, ContainerState, Pod, Time},
     tui::pager::entry::{Entry, LineBuffer, Source},
 };
 
 /// Number of past lines that are fetched of each container when a log is opened.
 pub(crate) const LOG_TAIL: u32 = 1000;
-const MAX_RETRY_SECONDS: i64 = 30;
+const BACKOFF: Backoff = Backoff::from_secs(1, 30);
 /// A connection that lasts this long resets the delay between attempts.
 const STABLE_AFTER: SignedDuration = SignedDuration::from_secs(10);
 /// Number of attempts to read a log that cannot grow.
@@ -289,8 +289,7 @@ impl Stream {
         } else if !instance.is_running && is_over {
             State::Complete
         } else {
-            let seconds = (1 << (self.attempts - 1).min(5)).min(MAX_RETRY_SECONDS);
-            let due = now.checked_add(SignedDuration::from_secs(seconds));
+            let due = now.checked_add(BACKOFF.delay(self.attempts - 1));
             State::Due(due.unwrap_or(now))
         };
         // a line that a lost connection cut is read again
