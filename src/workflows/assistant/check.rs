@@ -35,11 +35,10 @@ pub(super) async fn suggestion(
     let quotes = answer.quotes.iter();
     let quotes = quotes.map(|quote| check_quote(evidence, &quote.id, &quote.text));
     let quotes = quotes.collect();
-    // Without the user's list, fewer commands count as harmless.
-    let registry = approvals::approved(ctx).unwrap_or_default();
+    let registry = approvals::approved(ctx).ok();
     let steps = answer.steps.into_iter().filter_map(|answered| {
         let (text, line) = answered.into_parts();
-        step(&text, &line, &registry)
+        step(&text, &line, registry.as_ref())
     });
     let steps = steps.collect();
     let cause = answer.cause.trim().to_owned();
@@ -76,7 +75,7 @@ async fn object(ctx: &Ctx, snapshot: &Snapshot, subject: &ObjectRef, name: &str)
     named
 }
 
-fn step(text: &str, line: &str, registry: &Registry) -> Option<SuggestedStep> {
+fn step(text: &str, line: &str, registry: Option<&Registry>) -> Option<SuggestedStep> {
     // What is classified is what the user sees.
     let lines: Vec<_> = line.trim().lines().map(clean).collect();
     let command = (!lines.is_empty()).then(|| command(lines.join("\n"), registry));
@@ -84,14 +83,18 @@ fn step(text: &str, line: &str, registry: &Registry) -> Option<SuggestedStep> {
     (command.is_some() || !text.is_empty()).then_some(SuggestedStep { text, command })
 }
 
-fn command(line: String, registry: &Registry) -> Command {
-    let judgement = judge_line(&line, registry);
+/// If the user's list cannot be read, no command counts as harmless, because a `?` line may cover it.
+fn command(line: String, registry: Option<&Registry>) -> Command {
+    let judgement = judge_line(&line, registry.unwrap_or(&Registry::default()));
     let risk = match judgement.verdict {
         Verdict::Destructive => Risk::Destructive,
-        _ if runs_freely(&judgement) => Risk::ReadOnly,
+        _ if registry.is_some() && runs_freely(&judgement) => Risk::ReadOnly,
         _ => Risk::Change,
     };
     let reason = match (risk, judgement.verdict) {
+        (Risk::Change, Verdict::Allowed) if registry.is_none() => {
+            "the list of approved commands cannot be read".into()
+        }
         (Risk::Change, Verdict::Allowed) if judgement.is_interpreted() => {
             "a shell expands it".into()
         }
@@ -234,5 +237,18 @@ fn failed(err: &FixError) -> EditStatus {
     match lacks_input {
         true => EditStatus::NotChecked { reason },
         false => EditStatus::Rejected { reason },
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn no_command_is_harmless_without_the_approved_list() {
+        let neutral = Registry::bundled("neutral");
+        let risk = |registry| command("oc get pods".into(), registry).risk;
+        assert!(matches!(risk(Some(&neutral)), Risk::ReadOnly));
+        assert!(matches!(risk(None), Risk::Change));
     }
 }
