@@ -90,13 +90,13 @@ fn ctx_in(folder: &Path, context: Option<&str>) -> Ctx {
         "[kube]\nno-metrics = true\nno-kubelet-stats = true\n",
     )
     .unwrap();
-    let mut ctx = Ctx::load(&Globals {
+    let globals = Globals {
         config: Some(config),
         kubeconfig: Some(folder.join("kubeconfig")),
         context: context.map(Into::into),
         ..Globals::default()
-    })
-    .unwrap();
+    };
+    let mut ctx = Ctx::load(&globals, None).unwrap();
     ctx.paths.state = folder.into();
     ctx
 }
