@@ -20,7 +20,7 @@ use redbutton::{
     },
     inventory::{Inventory, ObjectChange, Update},
     sources::{dump, kube::read_list},
-    tui::{App, Keymap, Msg, StartMode, Theme, update, view},
+    tui::{App, Event, Keymap, StartMode, Theme, apply, masked_view},
 };
 
 use crate::{
@@ -214,18 +214,28 @@ fn app(inventory: &Inventory) -> App {
     .with_inventory(inventory.clone())
 }
 
-fn key(letter: char) -> Msg {
+fn key(letter: char) -> Event {
     let code = match letter {
         '\r' => KeyCode::Enter,
         BACK => KeyCode::Backspace,
         letter => KeyCode::Char(letter),
     };
-    Msg::Key(KeyEvent::new(code, KeyModifiers::NONE))
+    Event::Key(KeyEvent::new(code, KeyModifiers::NONE))
+}
+
+/// Applies an event, and drops the jobs that it causes.
+fn update(app: &mut App, event: Event) {
+    apply(app, event);
+    app.outbox.clear();
 }
 
 fn draw(app: &mut App, terminal: &mut Terminal<TestBackend>) {
     app.derive();
-    terminal.draw(|frame| view(app, frame)).unwrap();
+    terminal
+        .draw(|frame| {
+            masked_view(app, frame);
+        })
+        .unwrap();
 }
 
 fn frames(table: &mut ResultTable, inventory: &Inventory) {
@@ -238,7 +248,7 @@ fn frames(table: &mut ResultTable, inventory: &Inventory) {
                 draw(&mut app, &mut terminal);
             }
             let took = median(51, || {
-                update(&mut app, Msg::Resize);
+                update(&mut app, Event::Resize);
                 timed(|| draw(&mut app, &mut terminal)).0
             });
             table.time(
@@ -275,7 +285,7 @@ fn keys(table: &mut ResultTable, inventory: &Inventory) {
                     // Every event carries a newly allocated object.
                     .map(|pod| ObjectChange::Put(Object::Pod(Arc::new((**pod).clone()))))
                     .collect();
-                let change = Msg::Update(Box::new(Update::Changes(changes)));
+                let change = Event::Update(Box::new(Update::Changes(changes)));
                 let press = key(presses[nth % 2]);
                 timed(|| {
                     update(&mut app, change);
@@ -284,7 +294,11 @@ fn keys(table: &mut ResultTable, inventory: &Inventory) {
                     }
                     update(&mut app, press);
                     app.refill();
-                    terminal.draw(|frame| view(&mut app, frame)).unwrap();
+                    terminal
+                        .draw(|frame| {
+                            masked_view(&mut app, frame);
+                        })
+                        .unwrap();
                 })
                 .0
             })

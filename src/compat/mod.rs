@@ -6,4 +6,3 @@
 
 pub(crate) mod redbutton;
 pub(crate) mod sources;
-pub(crate) mod tui;

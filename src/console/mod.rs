@@ -48,7 +48,7 @@ use crate::{
     },
     tui::{
         App, Background, EventSender, KeyError, Keymap, RunOptions, StartMode, Theme, ThemeError,
-        ThemePair, queues, run_linked,
+        ThemePair, queues,
     },
 };
 use session::{Session, glass};
@@ -128,7 +128,7 @@ pub(crate) async fn run(
         log_file: ctx.paths.log_file().display().to_string(),
         clock,
     };
-    let result = run_linked(&mut app, link, options).await;
+    let result = crate::tui::run(&mut app, link, options).await;
     worker.abort();
     if let Some((server, mut log)) = app.into_incidents(Time::now())
         && let Err(err) = recent::merge(ctx, &server, &mut log)

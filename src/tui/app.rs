@@ -46,7 +46,7 @@ use crate::{
     inventory::Inventory,
     journal::{Record, Registry},
     mask::RowScanner,
-    redbutton::{Glass, OperationPlan, ReadOnly, Rules, reveal::Revealed},
+    redbutton::{Glass, ReadOnly, Rules, reveal::Revealed},
 };
 
 /// The data source that the console was started with.
@@ -104,7 +104,7 @@ pub struct App {
     pub(super) help: Option<Help>,
     last_id: u64,
     /// Jobs that the event loop has not sent yet, oldest first.
-    pub(crate) outbox: Vec<Job>,
+    pub outbox: Vec<Job>,
     /// A process that waits for the event loop to lend it the terminal.
     pub(super) handover: Option<Box<Handover>>,
     /// Whether the event loop is to return the terminal to the user's shell.
@@ -355,14 +355,6 @@ impl App {
     pub(crate) const fn with_automatic_notes(mut self, is_automatic: bool) -> Self {
         self.notes.is_automatic = is_automatic;
         self
-    }
-
-    /// Returns the plan whose dry run the user is waiting for, after the ID of that request.
-    pub(crate) fn awaited_plan(&self) -> Option<(u64, OperationPlan)> {
-        match &self.modal {
-            Some(Modal::Waiting(wait)) => Some((wait.id, wait.plan.clone())),
-            _ => None,
-        }
     }
 
     /// Whether an overlay is open that takes all keys and clicks.

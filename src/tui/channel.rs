@@ -38,7 +38,9 @@ use crate::{
 };
 
 /// Work that the UI asks the console to do.
-pub(crate) enum Job {
+#[doc(hidden)]
+#[expect(private_interfaces, reason = "tests name only some of the variants")]
+pub enum Job {
     /// Quit the program.
     Quit,
     /// Read the YAML of an object.
@@ -242,7 +244,9 @@ impl Job {
 }
 
 /// Input, an update from a source, or the result of a [`Job`].
-pub(crate) enum Event {
+#[doc(hidden)]
+#[expect(private_interfaces, reason = "tests name only some of the variants")]
+pub enum Event {
     /// A key was pressed.
     Key(KeyEvent),
     /// Text was pasted.

@@ -19,7 +19,7 @@ pub(super) const fn as_typed(style: Style) -> Style {
 }
 
 /// Proof that a frame has passed the masking. It borrows the frame, so that nothing more is drawn.
-pub(crate) struct MaskedFrame<'a>(PhantomData<&'a mut Buffer>);
+pub struct MaskedFrame<'a>(PhantomData<&'a mut Buffer>);
 
 impl<'a> MaskedFrame<'a> {
     /// Fills the cells of every recognized secret with asterisks. Nothing moves.

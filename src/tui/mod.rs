@@ -41,14 +41,13 @@ mod user_commands;
 mod view;
 mod widgets;
 
-pub use crate::compat::tui::{Effect, Msg, deprecated::*, run, update, view};
+pub use crate::text::{bytes, clean, seconds, wrap};
 pub use app::{App, StartMode};
 pub(crate) use assistant::protocol::{
     AssistantReply, AssistantRequest, Disclosure, ModelSetup, OfferedModel, SavedDraft,
 };
 pub(crate) use capacity::report::CapacityReport;
-pub use channel::ContextSwitch;
-pub(crate) use channel::{Event, Job};
+pub use channel::{ContextSwitch, Event, Job};
 pub(crate) use edit::protocol::{EditReply, EditRequest};
 pub(crate) use fix::protocol::{
     CheckoutQuestion, FixJob, FixReply, FixRequest, FixResult, Problem,
@@ -65,17 +64,16 @@ pub(crate) use memory::{
 };
 
 pub(crate) use pager::logs::{LOG_TAIL, LogFailure, LogRequest, LogStart};
-pub(crate) use queue::{Closed, EventSender, Generation, JobReceiver, Stamped, queues};
 #[cfg(test)]
-pub(crate) use queue::{Link, tests::switch_to};
+pub(crate) use queue::Link;
+pub(crate) use queue::{EventSender, Generation, JobReceiver, Stamped, queues};
 pub(crate) use resources::protocol::{ResourceReply, ResourceRequest};
 pub(crate) use reveal::protocol::{RevealReply, RevealRequest};
-pub use terminal::event_loop::{RunOptions, TerminalError, ThemePair};
 pub(crate) use terminal::{
-    event_loop::run_linked,
+    event_loop::{RunOptions, ThemePair, run},
     handover::{Handover, Pause, run_attached},
     suspend::block_suspend_signal,
 };
 pub use theme::{Background, Theme, ThemeError};
-pub(crate) use update::apply;
-pub(crate) use view::masked_view;
+pub use update::apply;
+pub use view::masked_view;

@@ -42,7 +42,7 @@ use crate::{
 };
 
 /// Applies an event to the state. The resulting jobs are in the outbox.
-pub(crate) fn apply(app: &mut App, event: Event) {
+pub fn apply(app: &mut App, event: Event) {
     let tick = matches!(event, Event::Tick(_));
     let may_change_view = tick || event.is_awaited();
     let shown = pager::logs::logs_shown(app);

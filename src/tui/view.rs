@@ -22,7 +22,7 @@ const MIN_SIZE: (u16, u16) = (40, 10);
 
 /// Draws the screen, with its secrets masked. Only caches and positions that depend on the screen
 /// size are written back to `app`. Returns the proof of masking that the terminal asks for.
-pub(crate) fn masked_view<'a>(app: &mut App, frame: &'a mut Frame<'_>) -> MaskedFrame<'a> {
+pub fn masked_view<'a>(app: &mut App, frame: &'a mut Frame<'_>) -> MaskedFrame<'a> {
     draw(app, frame);
     MaskedFrame::new(frame.buffer_mut(), &mut app.row_scanner)
 }

@@ -19,7 +19,9 @@ use crate::{
 
 /// The reason why a confirmed change must not be sent.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum ReplanError {
+#[doc(hidden)]
+#[expect(private_interfaces, reason = "tests only print it")]
+pub enum ReplanError {
     #[error(transparent)]
     Read(#[from] FreshReadError),
     #[error(transparent)]
@@ -49,7 +51,10 @@ pub(crate) async fn refresh(
 }
 
 /// Returns the second plan of a change.
-pub(crate) async fn plan_again(
+///
+/// # Errors
+/// If the change must not be sent.
+pub async fn plan_again(
     ctx: &Ctx,
     reader: Option<KubeReader>,
     mut inputs: PlanInputs,

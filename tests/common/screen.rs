@@ -3,15 +3,18 @@
 use std::{path::Path, time::Duration};
 
 use crossterm::event::{KeyCode, KeyEvent};
+use futures::FutureExt;
 use ratatui::{Terminal, backend::TestBackend, buffer::Buffer};
 use redbutton::{
+    cli::{Ctx, Globals},
     config::profile,
     insight::{
         diagnosis::DiagnosisInput,
         incidents::{Scan, survey},
     },
     sources::dump::Dump,
-    tui::{App, Effect, Keymap, Msg, StartMode, Theme, update, view},
+    tui::{App, Event, Job, Keymap, StartMode, Theme, apply, masked_view},
+    workflows::replan::plan_again,
 };
 
 use crate::common::{
@@ -46,7 +49,7 @@ pub fn app_on(read: Dump, theme: Theme) -> App {
     let keys = Keymap::new(&Default::default()).unwrap();
     let mut app =
         App::new(profile, theme, keys, StartMode::Dump, now()).with_inventory(read.inventory);
-    update(&mut app, Msg::Surveyed(Box::new(scan), Duration::ZERO));
+    update(&mut app, scanned(scan));
     app
 }
 
@@ -61,9 +64,34 @@ pub fn scan_of(read: &Dump) -> Scan {
     })
 }
 
+/// Returns the event that ends a scan.
+pub fn scanned(scan: Scan) -> Event {
+    Event::Scanned(Box::new(scan.into()), Duration::ZERO)
+}
+
+/// Applies an event, and returns the jobs that it causes. A change is planned again as the console
+/// does it, but without a server to read from.
+pub fn update(app: &mut App, event: Event) -> Vec<Job> {
+    app.outbox.clear();
+    apply(app, event);
+    let mut jobs = Vec::new();
+    for job in std::mem::take(&mut app.outbox) {
+        if let Job::PlanAgain(id, shown, inputs) = job {
+            let ctx = Ctx::unconfigured(Globals::default()).unwrap();
+            let planning = plan_again(&ctx, None, *inputs, &shown);
+            let planned = planning.now_or_never().expect("nothing should be read");
+            let planned = planned.map_err(|err| err.to_string());
+            jobs.extend(update(app, Event::PlannedAgain(id, planned)));
+        } else {
+            jobs.push(job);
+        }
+    }
+    jobs
+}
+
 /// Presses one key.
-pub fn key(app: &mut App, code: KeyCode) -> Vec<Effect> {
-    update(app, Msg::Key(KeyEvent::from(code)))
+pub fn key(app: &mut App, code: KeyCode) -> Vec<Job> {
+    update(app, Event::Key(KeyEvent::from(code)))
 }
 
 /// Presses keys: characters, or `<enter>`, `<esc>`, `<tab>`, `<down>`, `<up>`, `<right>`.
@@ -98,6 +126,10 @@ pub fn press(app: &mut App, keys: &str) {
 pub fn frame(app: &mut App, width: u16, height: u16) -> Buffer {
     app.derive();
     let mut terminal = Terminal::new(TestBackend::new(width, height)).unwrap();
-    terminal.draw(|frame| view(app, frame)).unwrap();
+    terminal
+        .draw(|frame| {
+            masked_view(app, frame);
+        })
+        .unwrap();
     terminal.backend().buffer().clone()
 }

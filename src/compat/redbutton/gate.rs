@@ -128,19 +128,6 @@ impl Preflighted {
 }
 
 impl Confirmed {
-    /// The released form of a confirmed plan, or the plan itself if no release had its operation.
-    pub(in crate::compat) fn try_of(
-        authorized: Box<Authorized<OperationPlan>>,
-    ) -> Result<Self, Box<Authorized<OperationPlan>>> {
-        match Plan::try_of(authorized.work().clone()) {
-            Some(plan) => Ok(Self {
-                plan,
-                authorized: *authorized,
-            }),
-            None => Err(authorized),
-        }
-    }
-
     /// The plan.
     #[must_use]
     pub const fn plan(&self) -> &Plan {

@@ -65,10 +65,10 @@ const KEY_FRAME: Duration = Duration::from_millis(8);
 /// An error that makes the terminal unusable.
 #[derive(Debug, thiserror::Error)]
 #[error("cannot use the terminal: {0}")]
-pub struct TerminalError(#[from] io::Error);
+pub(crate) struct TerminalError(#[from] io::Error);
 
 /// Runs the UI on its queues until it exits. Returns the name of the signal that ended it, if any.
-pub(crate) async fn run_linked(
+pub(crate) async fn run(
     app: &mut App,
     mut link: Link,
     mut options: RunOptions,
@@ -270,7 +270,7 @@ fn filter_response(
 }
 
 /// The themes for light and dark terminal backgrounds.
-pub struct ThemePair {
+pub(crate) struct ThemePair {
     /// The theme for a light background.
     pub light: Theme,
     /// The theme for a dark background.
@@ -278,7 +278,7 @@ pub struct ThemePair {
 }
 
 /// Options of the event loop.
-pub struct RunOptions {
+pub(crate) struct RunOptions {
     /// Whether to capture the mouse.
     pub mouse: bool,
     /// The themes to choose from once the terminal reports its background. With `None`, the

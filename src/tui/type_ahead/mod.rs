@@ -17,8 +17,7 @@ use crate::domain::{ObjectRef, Time};
 /// The input that waits.
 #[derive(Default)]
 pub(super) struct TypeAhead {
-    /// When the context began to load. With `None`, no key waits: a dump is complete, and a caller of the
-    /// library need not say when its data is.
+    /// When the context began to load. With `None`, no key waits, as for a dump.
     loading_since: Option<Time>,
     /// Whether the console has been asked to switch its context.
     is_switching: bool,

@@ -16,10 +16,10 @@ use redbutton::{
     },
     inventory::{ObjectChange, Update},
     sources::dump::Dump,
-    tui::{App, Effect, Msg, update},
+    tui::{App, Event, Job},
 };
 use render::drawn;
-use screen::{app, key, press};
+use screen::{app, key, press, update};
 
 #[test]
 fn hinted_key_copies_the_command() {
@@ -27,10 +27,7 @@ fn hinted_key_copies_the_command() {
     press(&mut app, "<enter>");
     assert!(drawn(&mut app, 80, 24).contains("c copy command"));
     let copied = key(&mut app, KeyCode::Char('c'));
-    assert!(
-        matches!(&copied[..], [Effect::Copy(command)] if command.starts_with("oc ")),
-        "{copied:?}"
-    );
+    assert!(matches!(&copied[..], [Job::Copy(command)] if command.starts_with("oc ")));
 }
 
 #[test]
@@ -51,12 +48,8 @@ fn cause_evidence_and_fix_fit_a_small_terminal_and_tab_shows_checks() {
 fn a_pod_whose_containers_never_started_says_why_it_has_no_log() {
     let mut app = app(true);
     press(&mut app, ":pods<enter>/aap-seeder<enter>d");
-    let effects = key(&mut app, KeyCode::Char('L'));
-    assert!(
-        !effects
-            .iter()
-            .any(|effect| matches!(effect, Effect::FetchLog { .. }))
-    );
+    let jobs = key(&mut app, KeyCode::Char('L'));
+    assert!(!jobs.iter().any(|job| matches!(job, Job::Log(_))));
     let screen = drawn(&mut app, 120, 40);
     assert!(screen.contains("never started"), "{screen}");
     assert!(screen.contains("CreateContainerConfigError"), "{screen}");
@@ -66,17 +59,17 @@ fn a_pod_whose_containers_never_started_says_why_it_has_no_log() {
 fn log_opens_at_the_matching_line() {
     let mut app = app(true);
     press(&mut app, "<enter>");
-    let effects = key(&mut app, KeyCode::Char('L'));
-    let id = effects.iter().find_map(|effect| match effect {
-        Effect::FetchLog { id, .. } => Some(*id),
+    let jobs = key(&mut app, KeyCode::Char('L'));
+    let id = jobs.iter().find_map(|job| match job {
+        Job::Log(request) => Some(request.id),
         _ => None,
     });
     let id = id.unwrap();
     let before = "a line\n".repeat(60);
     let wide = "x".repeat(150);
     let line = format!("{before}{wide} connect ETIMEDOUT 172.16.160.100:443 at the end\n");
-    update(&mut app, Msg::LogPart(id, line));
-    update(&mut app, Msg::LogEnd(id, None));
+    update(&mut app, Event::LogPart(id, line));
+    update(&mut app, Event::LogEnd(id, None));
     for (width, height) in [(80, 24), (120, 40)] {
         let log = drawn(&mut app, width, height);
         assert!(log.contains("ETIMEDOUT"), "{log}");
@@ -96,13 +89,13 @@ fn deleted_object_is_reported_missing_and_not_scanned_again() {
         unknown: vec![Object::Pod(pod.unwrap().clone()).reference()],
         ..Scan::default()
     };
-    update(&mut app, Msg::Surveyed(Box::new(found), Duration::ZERO));
+    update(&mut app, screen::scanned(found));
     let screen = drawn(&mut app, 120, 40);
     assert!(!screen.contains("Looking into it"), "{screen}");
     assert!(screen.contains("does not exist"), "{screen}");
-    let effects = update(&mut app, Msg::Tick(now()));
-    let is_scan = |effect: &Effect| matches!(effect, Effect::Survey { .. });
-    assert!(!effects.iter().any(is_scan), "{effects:?}");
+    let jobs = update(&mut app, Event::Tick(now()));
+    let is_scan = |job: &Job| matches!(job, Job::Scan { .. });
+    assert!(!jobs.iter().any(is_scan));
 }
 
 #[test]
@@ -116,7 +109,7 @@ fn timeline_shows_new_actions_without_an_inventory_change() {
         object: ObjectRef::new("StatefulSet", "keycloak", "keycloak-db"),
         what: "oc scale sts/keycloak-db by anna: done".into(),
     };
-    update(&mut app, Msg::Deeds(vec![action]));
+    update(&mut app, Event::Actions(vec![action]));
     let screen = drawn(&mut app, 120, 40);
     assert!(screen.contains("oc scale"), "{screen}");
 }
@@ -191,7 +184,7 @@ fn make_pods_ready(app: &mut App, namespace: &str) {
     });
     update(
         app,
-        Msg::Update(Box::new(Update::Changes(changes.collect()))),
+        Event::Update(Box::new(Update::Changes(changes.collect()))),
     );
 }
 
@@ -199,8 +192,8 @@ fn make_pods_ready(app: &mut App, namespace: &str) {
 fn incident_does_not_end_while_its_pod_is_not_ready() {
     let mut app = app(true);
     let found = scan_without("nautobot-worker");
-    update(&mut app, Msg::Surveyed(Box::new(found), Duration::ZERO));
-    update(&mut app, Msg::Tick(now() + Duration::from_secs(600)));
+    update(&mut app, screen::scanned(found));
+    update(&mut app, Event::Tick(now() + Duration::from_secs(600)));
     press(&mut app, "H");
     let history = drawn(&mut app, 200, 60);
     assert!(
@@ -214,10 +207,10 @@ fn incident_is_resolved_only_after_it_stays_absent() {
     let mut app = app(true);
     make_pods_ready(&mut app, "keycloak");
     let send_scan = |app: &mut App, found| {
-        update(app, Msg::Surveyed(Box::new(found), Duration::ZERO));
+        update(app, screen::scanned(found));
     };
     let is_resolved_at = |app: &mut App, seconds| {
-        update(app, Msg::Tick(now() + Duration::from_secs(seconds)));
+        update(app, Event::Tick(now() + Duration::from_secs(seconds)));
         drawn(app, 120, 40).contains("repaired: keycloak: keycloak-db")
     };
     send_scan(&mut app, scan_without("keycloak-db"));
@@ -275,19 +268,16 @@ fn incident_is_not_resolved_while_the_replacement_pod_is_starting() {
     found.incidents.retain(|incident| {
         &*incident.root.kind != "Application" || incident.root.key.name != "nautobot"
     });
-    update(
-        &mut app,
-        Msg::Surveyed(Box::new(found.clone()), Duration::ZERO),
-    );
+    update(&mut app, screen::scanned(found.clone()));
     let is_resolved_at = |app: &mut App, seconds| {
-        update(app, Msg::Tick(now() + Duration::from_secs(seconds)));
+        update(app, Event::Tick(now() + Duration::from_secs(seconds)));
         drawn(app, 120, 40).contains("repaired: ")
     };
     assert!(!is_resolved_at(&mut app, 60));
     // All pods of the workload are now ready.
     found.diagnoses.remove(&workload);
     make_pods_ready(&mut app, "nautobot");
-    update(&mut app, Msg::Surveyed(Box::new(found), Duration::ZERO));
+    update(&mut app, screen::scanned(found));
     assert!(is_resolved_at(&mut app, 61));
 }
 

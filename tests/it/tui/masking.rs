@@ -1,9 +1,9 @@
 //! The masking of finished frames. A notice stands for a text that no source has masked.
 
 use ratatui::{buffer::Cell, style::Modifier};
-use redbutton::tui::{App, Msg, update};
+use redbutton::tui::{App, Event};
 
-use crate::common::screen::{app, frame, press};
+use crate::common::screen::{app, frame, press, update};
 
 const WIDTH: u16 = 160;
 
@@ -28,7 +28,7 @@ fn a_secret_is_masked_in_place_in_every_frame() {
         (r#"{"password":"§"}"#, "Made4Up5", 8),
         ("sent Bearer § twice", "Made4Up5Value6", 14),
     ] {
-        update(&mut app, Msg::Notice(text.replace('§', secret)));
+        update(&mut app, Event::Notice(text.replace('§', secret)));
         let expected = text.replace('§', &"*".repeat(cells));
         for _ in 0..3 {
             let shown = shown(&mut app);
@@ -52,7 +52,7 @@ fn names_identifiers_and_cut_sentences_stay() {
         "- key: auth0ClientSecret",
         &digest,
     ] {
-        update(&mut app, Msg::Notice(text.into()));
+        update(&mut app, Event::Notice(text.into()));
         let shown = shown(&mut app);
         assert!(shown.contains(text), "{text}\n{shown}");
     }

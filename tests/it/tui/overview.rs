@@ -5,13 +5,13 @@ use redbutton::{
     config::profile,
     domain::{Denial, Freshness, Key, Kind, Object},
     inventory::{Inventory, ObjectChange, Update},
-    tui::{App, Effect, Keymap, Msg, StartMode, update},
+    tui::{App, Event, Job, Keymap, StartMode},
 };
 
 use crate::common::{
     dump::{dump, now},
     render::drawn,
-    screen::{app, key, press, theme},
+    screen::{app, key, press, theme, update},
 };
 
 /// Returns a live console that has all nodes and no pods.
@@ -73,10 +73,8 @@ fn l_opens_the_logs_in_a_table_and_changes_the_pane_on_the_overview() {
     let opens_a_log = |keys: &str| {
         let mut app = app(true);
         press(&mut app, keys);
-        let effects = key(&mut app, KeyCode::Char('l'));
-        effects
-            .iter()
-            .any(|effect| matches!(effect, Effect::FetchLog { .. }))
+        let jobs = key(&mut app, KeyCode::Char('l'));
+        jobs.iter().any(|job| matches!(job, Job::Log(_)))
     };
     assert!(opens_a_log(":pods<enter>/sonarr<enter>"));
     assert!(opens_a_log(":pods<enter>/sonarr<enter><enter>"));
@@ -86,7 +84,7 @@ fn l_opens_the_logs_in_a_table_and_changes_the_pane_on_the_overview() {
 fn set_freshness(app: &mut App, kind: Kind, freshness: Freshness) {
     update(
         app,
-        Msg::Update(Box::new(Update::Freshness(kind, freshness))),
+        Event::Update(Box::new(Update::Freshness(kind, freshness))),
     );
 }
 
@@ -96,7 +94,7 @@ fn a_system_that_is_absent_has_no_pane_and_one_that_is_forbidden_has() {
     press(&mut app, "50");
     set_freshness(&mut app, Kind::Vm, Freshness::NotInstalled);
     set_freshness(&mut app, Kind::App, Freshness::Forbidden(Denial::default()));
-    update(&mut app, Msg::Tick(now()));
+    update(&mut app, Event::Tick(now()));
     for (width, height) in [(80, 24), (120, 35), (200, 50)] {
         let shown = drawn(&mut app, width, height);
         assert!(shown.contains("[4] Argo CD"), "{shown}");
@@ -151,7 +149,7 @@ fn large_pod_counts_keep_their_distance() {
     });
     update(
         &mut app,
-        Msg::Update(Box::new(Update::Changes(copies.collect()))),
+        Event::Update(Box::new(Update::Changes(copies.collect()))),
     );
     let shown = drawn(&mut app, 120, 35);
     assert!(shown.contains("%  100"), "{shown}");

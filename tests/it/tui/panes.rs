@@ -12,10 +12,10 @@ use redbutton::{
     domain::{Object, Pod, Time},
     insight::policy::{Extras, Judgement, Question, judge},
     inventory::{ObjectChange, SourceId, SourceState, SourceStatus, Update},
-    tui::{Effect, Msg, update},
+    tui::{Event, Job},
 };
 use render::drawn;
-use screen::{app, app_in, frame, key, press, theme};
+use screen::{app, app_in, frame, key, press, theme, update};
 
 const SIZES: [(u16, u16); 3] = [(80, 24), (120, 40), (200, 50)];
 
@@ -74,7 +74,7 @@ fn a_rule_is_one_row_that_opens_its_findings() {
     found.findings.retain(|it| it.id == rule);
     let mut app = app(true);
     press(&mut app, "P");
-    update(&mut app, Msg::Judged(Box::new(found), None));
+    update(&mut app, Event::PolicyChecked(Box::new(found), None));
     let rules = drawn(&mut app, 120, 24);
     let rows = rules
         .lines()
@@ -101,7 +101,10 @@ fn policy_findings_have_a_table_and_a_detail_page_with_a_patch() {
             let mut app = app(true);
             press(&mut app, "P");
             assert!(drawn(&mut app, width, height).contains("◌ Running the policy checks"));
-            update(&mut app, Msg::Judged(Box::new(found.clone()), None));
+            update(
+                &mut app,
+                Event::PolicyChecked(Box::new(found.clone()), None),
+            );
             press(&mut app, keys);
             let shown = drawn(&mut app, width, height);
             insta::assert_snapshot!(format!("{name}-{width}x{height}"), shown);
@@ -109,9 +112,8 @@ fn policy_findings_have_a_table_and_a_detail_page_with_a_patch() {
                 continue;
             }
             let copied = key(&mut app, crossterm::event::KeyCode::Char('Y'));
-            let has_patch =
-                |effect: &Effect| matches!(effect, Effect::Copy(text) if text.contains("kind: "));
-            assert!(copied.iter().any(has_patch), "{copied:?}");
+            let has_patch = |job: &Job| matches!(job, Job::Copy(text) if text.contains("kind: "));
+            assert!(copied.iter().any(has_patch));
         }
     }
 }
@@ -179,7 +181,7 @@ fn stale_data_banner_appears_above_every_view() {
                 ..SourceStatus::default()
             };
             let lost = Update::Source(SourceId::Kube, status);
-            update(&mut app, Msg::Update(Box::new(lost)));
+            update(&mut app, Event::Update(Box::new(lost)));
             let shown = drawn(&mut app, width, height);
             let above = shown.lines().nth(2).unwrap();
             assert!(above.contains("k8s (data from"), "{shown}");
@@ -213,7 +215,7 @@ fn cluster_connection_error_is_shown_when_other_sources_have_rows() {
         ] {
             update(
                 &mut app,
-                Msg::Update(Box::new(Update::Source(source, status))),
+                Event::Update(Box::new(Update::Source(source, status))),
             );
         }
         let shown = drawn(&mut app, width, height);
@@ -255,7 +257,7 @@ proptest! {
         pod.phase = "Pending".into();
         pod.message = message.as_str().into();
         pod.reason = message.as_str().into();
-        update(&mut app, Msg::Update(Box::new(Update::Changes(vec![ObjectChange::Put(Object::Pod(pod.into()))]))));
+        update(&mut app, Event::Update(Box::new(Update::Changes(vec![ObjectChange::Put(Object::Pod(pod.into()))]))));
         for keys in ["", ":pods<enter>", "<enter>", "<esc><esc>d"] {
             press(&mut app, keys);
             let buffer = frame(&mut app, width, height);
@@ -337,7 +339,10 @@ fn stopped_vm_is_not_shown_as_healthy() {
     vm.meta.key = redbutton::domain::Key::new("vms", "asleep");
     vm.status = "Stopped".into();
     let put = ObjectChange::Put(Object::Vm(vm.into()));
-    update(&mut app, Msg::Update(Box::new(Update::Changes(vec![put]))));
+    update(
+        &mut app,
+        Event::Update(Box::new(Update::Changes(vec![put]))),
+    );
     for keys in ["", ":vms<enter>"] {
         press(&mut app, keys);
         let shown = drawn(&mut app, 120, 40);
@@ -355,7 +360,10 @@ fn state_is_displayed_consistently_across_views() {
     claim.phase = "Bound".into();
     claim.class = Some("truenas-nfs".into());
     let put = ObjectChange::Put(Object::Claim(claim.into()));
-    update(&mut app, Msg::Update(Box::new(Update::Changes(vec![put]))));
+    update(
+        &mut app,
+        Event::Update(Box::new(Update::Changes(vec![put]))),
+    );
     for keys in [
         "",
         ":pvc<enter>/on-its<enter>",

@@ -1,17 +1,17 @@
 //! Text that is pasted into the command bar or a filter.
 
-use redbutton::tui::{Msg, update};
+use redbutton::tui::Event;
 
 use crate::common::{
     render::drawn,
-    screen::{app, press},
+    screen::{app, press, update},
 };
 
 /// Returns the last line of the screen after some keys and a paste.
 fn pasted(keys: &str, text: &str) -> String {
     let mut app = app(false);
     press(&mut app, keys);
-    update(&mut app, Msg::Paste(text.into()));
+    update(&mut app, Event::Paste(text.into()));
     let screen = drawn(&mut app, 120, 30);
     let line = screen.lines().last().unwrap();
     line.trim_matches([' ', '▏']).to_owned()

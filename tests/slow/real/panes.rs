@@ -7,7 +7,7 @@ use redbutton::{
     config::profile,
     domain::{Freshness, Kind, Time},
     inventory::{Inventory, Update},
-    tui::{App, Background, Keymap, StartMode, Theme, view},
+    tui::{App, Background, Keymap, StartMode, Theme, masked_view},
 };
 use tokio::{sync::mpsc, time::timeout};
 
@@ -69,7 +69,11 @@ fn overview(inventory: Inventory) -> String {
         App::new(profile, theme, keys, StartMode::Live, Time::now()).with_inventory(inventory);
     app.derive();
     let mut terminal = Terminal::new(TestBackend::new(120, 50)).unwrap();
-    terminal.draw(|frame| view(&mut app, frame)).unwrap();
+    terminal
+        .draw(|frame| {
+            masked_view(&mut app, frame);
+        })
+        .unwrap();
     let drawn = text(terminal.backend().buffer());
     let columns = [0, 1].map(|column| {
         let cells = drawn.lines().map(|line| {

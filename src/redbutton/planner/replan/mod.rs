@@ -28,11 +28,11 @@ pub(crate) enum NotPlanned {
 
 /// What a change is planned from.
 #[derive(Clone)]
-pub(crate) struct PlanInputs {
-    pub inventory: Inventory,
-    pub profile: Profile,
-    pub rules: Rules,
-    pub now: Time,
+pub struct PlanInputs {
+    pub(crate) inventory: Inventory,
+    pub(crate) profile: Profile,
+    pub(crate) rules: Rules,
+    pub(crate) now: Time,
 }
 
 impl Work {

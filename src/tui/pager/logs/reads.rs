@@ -18,11 +18,12 @@ use crate::{
 };
 
 /// A read of a container's log, with timestamps.
-pub(crate) struct LogRequest {
+#[doc(hidden)]
+pub struct LogRequest {
     pub id: u64,
     pub key: LogKey,
     pub follow: bool,
-    pub start: LogStart,
+    pub(crate) start: LogStart,
 }
 
 /// Reloads the log of the top screen.

@@ -1,13 +1,13 @@
 //! Tests whether the data of a PVC counts as backed up.
 
-use redbutton::tui::{Msg, update};
+use redbutton::tui::Event;
 use serde_json::{Value, json};
 
 use crate::{
     actions::impact::explain::{NOW, Objects},
     common::{
         render::drawn,
-        screen::{app_on, press, theme},
+        screen::{app_on, press, theme, update},
     },
 };
 
@@ -449,7 +449,7 @@ fn the_overview_the_details_and_the_policy_agree_with_the_gate() {
         );
         let dump = redbutton::sources::dump::read(objects.write().path()).unwrap();
         let mut app = app_on(dump, theme("dark"));
-        update(&mut app, Msg::Tick(NOW.parse().unwrap()));
+        update(&mut app, Event::Tick(NOW.parse().unwrap()));
         let screen = drawn(&mut app, 200, 50);
         let gap = ["1 PVC not backed up", "1 PVC unproven"]
             .into_iter()

@@ -4,7 +4,7 @@ use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use redbutton::{
     journal::Registry,
     redbutton::Glass,
-    tui::{Effect, Msg, update},
+    tui::{Event, Job},
 };
 use serde_json::{Value, json};
 
@@ -12,7 +12,7 @@ use crate::{
     actions::impact::explain::Objects,
     common::{
         render::drawn,
-        screen::{app_on, press, theme},
+        screen::{app_on, press, theme, update},
     },
 };
 
@@ -300,15 +300,15 @@ fn an_approved_scale_needs_confirmation_if_it_deletes_a_pvc() {
         press(&mut app, "Bto scale it");
         update(
             &mut app,
-            Msg::Key(KeyEvent::new(KeyCode::Char('s'), KeyModifiers::CONTROL)),
+            Event::Key(KeyEvent::new(KeyCode::Char('s'), KeyModifiers::CONTROL)),
         );
-        let effects = update(
+        let jobs = update(
             &mut app,
-            Msg::ToolFound("oc scale sts db -n media --replicas=1".into()),
+            Event::ToolFound("oc scale sts db -n media --replicas=1".into()),
         );
-        let is_planned = matches!(effects.as_slice(), [Effect::Preflight(_)]);
+        let is_planned = matches!(jobs.as_slice(), [Job::DryRun(..)]);
         assert_eq!(
-            (is_planned, effects.len()),
+            (is_planned, jobs.len()),
             (needs_confirmation, 1),
             "{}",
             drawn(&mut app, 120, 40)

@@ -9,7 +9,7 @@ use redbutton::{
     journal::Registry,
     redbutton::{DryRun, Glass},
     sources::dump,
-    tui::{App, Effect, Msg, update},
+    tui::{App, Event, Job},
 };
 use serde_json::{Value, json};
 
@@ -21,7 +21,7 @@ use super::{
 use crate::common::{
     dump::now,
     render::drawn,
-    screen::{self, key, press},
+    screen::{self, key, press, update},
 };
 
 /// A console on these objects, with the glass broken.
@@ -47,12 +47,12 @@ fn saved() -> Objects {
 }
 
 /// Finds every tool and passes every dry run. Returns whether anything is sent or run.
-fn sends(app: &mut App, mut effects: Vec<Effect>) -> bool {
-    while let Some(effect) = effects.pop() {
-        effects.extend(match effect {
-            Effect::Run { .. } | Effect::Execute { .. } => return true,
-            Effect::FindTool(line) => update(app, Msg::ToolFound(line)),
-            Effect::Preflight(plan) => update(app, Msg::Preflighted(plan, DryRun::Passed)),
+fn sends(app: &mut App, mut jobs: Vec<Job>) -> bool {
+    while let Some(job) = jobs.pop() {
+        jobs.extend(match job {
+            Job::Run { .. } | Job::Execute { .. } => return true,
+            Job::FindTool(line) => update(app, Event::ToolFound(line)),
+            Job::DryRun(id, plan, ..) => update(app, Event::DryRunEnded(id, plan, DryRun::Passed)),
             _ => Vec::new(),
         });
     }
@@ -61,29 +61,29 @@ fn sends(app: &mut App, mut effects: Vec<Effect>) -> bool {
 
 pub(super) fn type_command(app: &mut App, line: &str) -> bool {
     press(app, &format!(":{line}"));
-    let effects = key(app, KeyCode::Enter);
-    sends(app, effects)
+    let jobs = key(app, KeyCode::Enter);
+    sends(app, jobs)
 }
 
 fn delete_first_pvc(app: &mut App) {
     press(app, ":pvc<enter>");
     let ctrl_d = KeyEvent::new(KeyCode::Char('d'), KeyModifiers::CONTROL);
-    let effects = update(app, Msg::Key(ctrl_d));
-    assert!(!sends(app, effects));
+    let jobs = update(app, Event::Key(ctrl_d));
+    assert!(!sends(app, jobs));
 }
 
 pub(super) fn confirm(app: &mut App, text: &str) -> bool {
-    update(app, Msg::Tick(now() + Duration::from_secs(90)));
-    update(app, Msg::Quiet);
+    update(app, Event::Tick(now() + Duration::from_secs(90)));
+    update(app, Event::Quiet);
     press(app, text);
     key(app, KeyCode::Tab);
-    update(app, Msg::Quiet);
-    let effects = key(app, KeyCode::Char('y'));
-    sends(app, effects)
+    update(app, Event::Quiet);
+    let jobs = key(app, KeyCode::Char('y'));
+    sends(app, jobs)
 }
 
 fn change(app: &mut App, change: ObjectChange) {
-    update(app, Msg::Update(Box::new(Update::Changes(vec![change]))));
+    update(app, Event::Update(Box::new(Update::Changes(vec![change]))));
 }
 
 fn delete_snapshot(app: &mut App) {

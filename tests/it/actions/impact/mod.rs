@@ -36,9 +36,9 @@ use redbutton::{
         plan_operation,
     },
     sources::dump,
-    tui::{Effect, Msg, update},
+    tui::{Event, Job},
 };
-use screen::{key, press};
+use screen::{key, press, update};
 use serde_json::{Value, json};
 
 fn cluster(items: Vec<Value>) -> Inventory {
@@ -329,23 +329,23 @@ fn a_permanent_approval_is_recorded_without_the_command_line() {
     let mut app = screen::app(true).with_glass(Glass::default(), 15);
     press(&mut app, "Bto look at it");
     let ctrl_s = KeyEvent::new(KeyCode::Char('s'), KeyModifiers::CONTROL);
-    update(&mut app, Msg::Key(ctrl_s));
+    update(&mut app, Event::Key(ctrl_s));
     press(&mut app, ":helm upgrade plex ./plex --set password=geheim");
-    for effect in key(&mut app, KeyCode::Enter) {
-        if let Effect::FindTool(line) = effect {
-            update(&mut app, Msg::ToolFound(line));
+    for job in key(&mut app, KeyCode::Enter) {
+        if let Job::FindTool(line) = job {
+            update(&mut app, Event::ToolFound(line));
         }
     }
-    update(&mut app, Msg::Tick(now() + Duration::from_secs(60)));
-    update(&mut app, Msg::Quiet);
+    update(&mut app, Event::Tick(now() + Duration::from_secs(60)));
+    update(&mut app, Event::Quiet);
     let shown = render::drawn(&mut app, 120, 40);
     assert!(shown.contains("helm upgrade"), "{shown}");
     press(&mut app, "a");
     key(&mut app, KeyCode::Tab);
-    update(&mut app, Msg::Quiet);
-    let effects = key(&mut app, KeyCode::Char('y'));
-    let learnt = effects.iter().find_map(|effect| match effect {
-        Effect::Learn { why: reason, .. } => Some(reason.as_str()),
+    update(&mut app, Event::Quiet);
+    let jobs = key(&mut app, KeyCode::Char('y'));
+    let learnt = jobs.iter().find_map(|job| match job {
+        Job::Learn { reason, .. } => Some(reason.as_str()),
         _ => None,
     });
     assert!(

@@ -2,12 +2,12 @@
 
 use crate::common::{
     render::drawn,
-    screen::{app, press},
+    screen::{app, press, update},
 };
-use redbutton::tui::{App, Msg, update};
+use redbutton::tui::{App, Event};
 
 fn render(app: &mut App) -> String {
-    update(app, Msg::Quiet);
+    update(app, Event::Quiet);
     drawn(app, 120, 40)
 }
 
@@ -24,7 +24,7 @@ fn what_if_at_three_sizes() {
     for (width, height) in [(80, 24), (120, 40), (200, 50)] {
         let mut app = app(true);
         press(&mut app, "w3 x 4/12Gi");
-        update(&mut app, Msg::Quiet);
+        update(&mut app, Event::Quiet);
         let screen = drawn(&mut app, width, height);
         insta::assert_snapshot!(format!("what-if-{width}x{height}"), screen);
     }

@@ -8,23 +8,23 @@ use redbutton::{
     domain::{DisruptionBudget, Key, Object},
     inventory::{Identity, ObjectChange, Update},
     redbutton::{DryRun, Outcome, Rules},
-    tui::{App, Effect, Msg, update},
+    tui::{App, Event, Job},
 };
 
 use super::{
     HOMER, NODE, PVC, SIZES, add_pods, app_with_closed_glass, armed, control, drawn, executes, key,
-    now, open_dialog, press,
+    now, open_dialog, press, update,
 };
 
 /// Restarts a Deployment and returns the id of the change.
 fn restart(app: &mut App) -> u64 {
     open_dialog(app, HOMER, 0, DryRun::Passed);
-    update(app, Msg::Quiet);
+    update(app, Event::Quiet);
     key(app, KeyCode::Tab);
-    update(app, Msg::Quiet);
-    let effects = key(app, KeyCode::Char('y'));
-    let [Effect::Execute { id, .. }] = effects[..] else {
-        panic!("{effects:?}");
+    update(app, Event::Quiet);
+    let jobs = key(app, KeyCode::Char('y'));
+    let [Job::Execute { id, .. }] = jobs[..] else {
+        panic!("expected only an Execute job");
     };
     id
 }
@@ -34,7 +34,7 @@ fn enter_breaks_the_glass_with_a_reason_but_a_pasted_newline_does_not() {
     let mut app = app_with_closed_glass(Rules::default());
     let open = |app: &mut App| drawn(app, 120, 40).contains("GLASS OPEN");
     press(&mut app, "B");
-    update(&mut app, Msg::Quiet);
+    update(&mut app, Event::Quiet);
     key(&mut app, KeyCode::Enter);
     assert!(drawn(&mut app, 120, 40).contains("enter a reason"));
     // An unbracketed paste arrives as keys with no pause between them.
@@ -47,11 +47,11 @@ fn enter_breaks_the_glass_with_a_reason_but_a_pasted_newline_does_not() {
     assert!(!open(&mut app));
     control(&mut app, 'j');
     press(&mut app, "third");
-    update(&mut app, Msg::Quiet);
-    let effects = key(&mut app, KeyCode::Enter);
+    update(&mut app, Event::Quiet);
+    let jobs = key(&mut app, KeyCode::Enter);
     assert!(open(&mut app));
-    let reason = effects.iter().find_map(|effect| match effect {
-        Effect::Record(record) => Some(record.reason.as_str()),
+    let reason = jobs.iter().find_map(|job| match job {
+        Job::Record(record) => Some(record.reason.as_str()),
         _ => None,
     });
     assert_eq!(reason, Some("first second  third"));
@@ -61,24 +61,24 @@ fn enter_breaks_the_glass_with_a_reason_but_a_pasted_newline_does_not() {
 fn dialog_hint_tracks_the_next_required_step() {
     let mut app = armed(Rules::default());
     open_dialog(&mut app, NODE, 1, DryRun::Passed);
-    update(&mut app, Msg::Quiet);
+    update(&mut app, Event::Quiet);
     let assert_shows = |app: &mut App, expected: &str| {
         let shown = drawn(app, 120, 40);
         assert!(shown.contains(expected), "{expected}\n{shown}");
     };
     assert_shows(&mut app, "type it to confirm");
     press(&mut app, "wow-ocp");
-    update(&mut app, Msg::Quiet);
+    update(&mut app, Event::Quiet);
     assert!(!executes(&key(&mut app, KeyCode::Enter)));
     assert_shows(&mut app, "not confirmed · type it to confirm");
     control(&mut app, 'u');
     press(&mut app, "wow-ocp-node2");
-    update(&mut app, Msg::Quiet);
+    update(&mut app, Event::Quiet);
     assert_shows(&mut app, "press enter to confirm");
     key(&mut app, KeyCode::Tab);
-    update(&mut app, Msg::Quiet);
+    update(&mut app, Event::Quiet);
     assert_shows(&mut app, "press y to confirm");
-    update(&mut app, Msg::Tick(now() + Duration::from_secs(16 * 60)));
+    update(&mut app, Event::Tick(now() + Duration::from_secs(16 * 60)));
     assert_shows(&mut app, "Reason?");
 }
 
@@ -86,14 +86,14 @@ fn dialog_hint_tracks_the_next_required_step() {
 fn confirming_too_early_shows_a_countdown() {
     let mut app = armed(Rules::default());
     open_dialog(&mut app, PVC, 2, DryRun::Passed);
-    update(&mut app, Msg::Quiet);
+    update(&mut app, Event::Quiet);
     key(&mut app, KeyCode::Tab);
-    update(&mut app, Msg::Quiet);
+    update(&mut app, Event::Quiet);
     assert!(!executes(&key(&mut app, KeyCode::Char('y'))));
     assert!(drawn(&mut app, 120, 40).contains("confirm in 5 s"));
-    update(&mut app, Msg::Tick(now() + Duration::from_secs(2)));
+    update(&mut app, Event::Tick(now() + Duration::from_secs(2)));
     assert!(drawn(&mut app, 120, 40).contains("confirm in 3 s"));
-    update(&mut app, Msg::Tick(now() + Duration::from_secs(8)));
+    update(&mut app, Event::Tick(now() + Duration::from_secs(8)));
     let shown = drawn(&mut app, 120, 40);
     assert!(!shown.contains("confirm in"), "{shown}");
 }
@@ -145,7 +145,7 @@ fn batch_removing_all_ready_pods_names_the_affected_workload() {
     let change = ObjectChange::Put(Object::DisruptionBudget(budget.into()));
     update(
         &mut app,
-        Msg::Update(Box::new(Update::Changes(vec![change]))),
+        Event::Update(Box::new(Update::Changes(vec![change]))),
     );
     press(&mut app, ":pods<enter>/nautobot-nsplx<enter>mm");
     let plan = open_dialog(&mut app, "", 2, DryRun::Passed);
@@ -177,7 +177,7 @@ fn esc_on_the_overview_dismisses_finished_changes() {
     let mut app = armed(Rules::default());
     let id = restart(&mut app);
     let outcome = Outcome::Unknown("nobody knows".into());
-    update(&mut app, Msg::Outcome(id, Ok(outcome)));
+    update(&mut app, Event::Outcome(id, Ok(outcome)));
     // Close the filter, then the table.
     press(&mut app, "<esc><esc>");
     assert!(drawn(&mut app, 120, 40).contains("nobody knows"));
@@ -192,7 +192,7 @@ fn running_change_stays_visible() {
         let all = [restart(&mut app), restart(&mut app), restart(&mut app)];
         for id in all.into_iter().filter(|id| *id != all[running]) {
             let message = "the server did not take it; ".repeat(12);
-            update(&mut app, Msg::Outcome(id, Err(message)));
+            update(&mut app, Event::Outcome(id, Err(message)));
         }
         let shown = drawn(&mut app, 80, 24);
         assert!(shown.contains("X stops it"), "{shown}");
@@ -205,14 +205,15 @@ fn running_change_stays_visible() {
 fn stop_key_stops_only_the_change_that_shows_the_hint() {
     let mut app = armed(Rules::default());
     let (older, newest) = (restart(&mut app), restart(&mut app));
-    let stops = |effects: &[Effect], id| matches!(effects, [Effect::StopChange(stopped_id)] if *stopped_id == id);
+    let stops =
+        |jobs: &[Job], id| matches!(jobs, [Job::StopChange(stopped_id)] if *stopped_id == id);
     assert!(stops(&key(&mut app, KeyCode::Char('X')), newest));
     assert!(key(&mut app, KeyCode::Char('X')).is_empty());
     let shown = drawn(&mut app, 120, 40);
     assert!(shown.contains("stopping"), "{shown}");
     assert!(!shown.contains("X stops it"), "{shown}");
     let stopped = Outcome::Stopped("as you wished".into());
-    update(&mut app, Msg::Outcome(newest, Ok(stopped)));
+    update(&mut app, Event::Outcome(newest, Ok(stopped)));
     assert!(drawn(&mut app, 120, 40).contains("X stops it"));
     assert!(stops(&key(&mut app, KeyCode::Char('X')), older));
 }
@@ -222,7 +223,7 @@ fn note_text_is_inserted_at_the_cursor() {
     let mut app = armed(Rules::default()).with_rules(Rules::default(), true);
     let id = restart(&mut app);
     let done = Outcome::Done("it runs".into());
-    update(&mut app, Msg::Outcome(id, Ok(done)));
+    update(&mut app, Event::Outcome(id, Ok(done)));
     press(&mut app, "W");
     assert!(drawn(&mut app, 120, 40).contains("it runs▏"));
     key(&mut app, KeyCode::Home);
@@ -236,11 +237,11 @@ fn dialog_that_opens_asynchronously_is_not_covered_by_overlays() {
     let dialog_after = |keys: &str| {
         let mut app = armed(Rules::default());
         press(&mut app, ":helm upgrade plex ./plex");
-        let [Effect::FindTool(line)] = &key(&mut app, KeyCode::Enter)[..] else {
-            panic!("expected a FindTool effect");
+        let [Job::FindTool(line)] = &key(&mut app, KeyCode::Enter)[..] else {
+            panic!("expected a FindTool job");
         };
         press(&mut app, keys);
-        update(&mut app, Msg::ToolFound(line.clone()));
+        update(&mut app, Event::ToolFound(line.clone()));
         drawn(&mut app, 120, 40)
     };
     let expected = dialog_after("");
@@ -257,7 +258,10 @@ fn reason_prompt_is_not_truncated_by_a_long_context_name() {
         context: "default/api-ocp-example-com:6443/kube:admin".into(),
         ..Identity::default()
     };
-    update(&mut app, Msg::Update(Box::new(Update::Identity(identity))));
+    update(
+        &mut app,
+        Event::Update(Box::new(Update::Identity(identity))),
+    );
     press(&mut app, "B");
     let shown = drawn(&mut app, 80, 24);
     assert!(shown.contains("Reason?"), "{shown}");
@@ -267,13 +271,19 @@ fn reason_prompt_is_not_truncated_by_a_long_context_name() {
 fn reason_can_be_pasted_but_confirmation_cannot() {
     let mut app = app_with_closed_glass(Rules::default());
     press(&mut app, "B");
-    update(&mut app, Msg::Paste("INC-4711: the claim\nis stuck".into()));
+    update(
+        &mut app,
+        Event::Paste("INC-4711: the claim\nis stuck".into()),
+    );
     let shown = drawn(&mut app, 120, 40);
     assert!(shown.contains("│ INC-4711: the claim"), "{shown}");
     assert!(!shown.contains("GLASS OPEN"), "{shown}");
     control(&mut app, 's');
     open_dialog(&mut app, PVC, 2, DryRun::Passed);
-    update(&mut app, Msg::Paste("lose the data of plex-config".into()));
+    update(
+        &mut app,
+        Event::Paste("lose the data of plex-config".into()),
+    );
     let shown = drawn(&mut app, 80, 24);
     assert!(shown.contains("cannot paste here"), "{shown}");
     // The message covers neither the key hints nor the prompt.
@@ -289,7 +299,7 @@ fn the_dialog_itself_asks_for_the_reason_and_that_does_not_confirm_it() {
     for minutes in [0, 16] {
         update(
             &mut app,
-            Msg::Tick(now() + Duration::from_secs(minutes * 60)),
+            Event::Tick(now() + Duration::from_secs(minutes * 60)),
         );
         let shown = drawn(&mut app, 80, 24);
         assert!(
@@ -297,12 +307,12 @@ fn the_dialog_itself_asks_for_the_reason_and_that_does_not_confirm_it() {
             "{shown}"
         );
         press(&mut app, "y");
-        update(&mut app, Msg::Quiet);
-        let effects = key(&mut app, KeyCode::Enter);
-        assert!(matches!(&effects[..], [Effect::Record(record)] if record.reason == "y"));
+        update(&mut app, Event::Quiet);
+        let jobs = key(&mut app, KeyCode::Enter);
+        assert!(matches!(&jobs[..], [Job::Record(record)] if record.reason == "y"));
         assert!(!executes(&key(&mut app, KeyCode::Char('y'))));
     }
-    update(&mut app, Msg::Quiet);
+    update(&mut app, Event::Quiet);
     assert!(executes(&key(&mut app, KeyCode::Char('y'))));
 }
 
@@ -317,11 +327,11 @@ fn a_matching_text_is_confirmed_with_enter_or_as_in_earlier_versions() {
     ] {
         let mut app = armed(Rules::new(&raised, 3).unwrap());
         open_dialog(&mut app, HOMER, 2, DryRun::Passed);
-        update(&mut app, Msg::Tick(now() + Duration::from_secs(3)));
-        update(&mut app, Msg::Quiet);
+        update(&mut app, Event::Tick(now() + Duration::from_secs(3)));
+        update(&mut app, Event::Quiet);
         press(&mut app, keys);
         assert!(!executes(&key(&mut app, answer)), "{keys}: as in a paste");
-        update(&mut app, Msg::Quiet);
+        update(&mut app, Event::Quiet);
         assert_eq!(executes(&key(&mut app, answer)), confirms, "{keys}");
     }
 }
@@ -330,13 +340,13 @@ fn a_matching_text_is_confirmed_with_enter_or_as_in_earlier_versions() {
 fn rejected_dry_run_offers_no_confirmation() {
     let mut app = armed(Rules::default());
     open_dialog(&mut app, PVC, 2, DryRun::Refused("no".into()));
-    update(&mut app, Msg::Quiet);
+    update(&mut app, Event::Quiet);
     let shown = drawn(&mut app, 120, 40);
     for offered in ["Type \"", "Proceed?", "press y"] {
         assert!(!shown.contains(offered), "{offered}: {shown}");
     }
     key(&mut app, KeyCode::Tab);
-    update(&mut app, Msg::Quiet);
+    update(&mut app, Event::Quiet);
     key(&mut app, KeyCode::Enter);
     assert!(drawn(&mut app, 120, 40).contains("cancelled: nothing was changed"));
 }
@@ -355,24 +365,27 @@ fn long_confirmation_text_is_fully_visible() {
     let change = ObjectChange::Put(Object::Workload(long.into()));
     update(
         &mut app,
-        Msg::Update(Box::new(Update::Changes(vec![change]))),
+        Event::Update(Box::new(Update::Changes(vec![change]))),
     );
     let row = format!(":deploy<enter>/{name}<enter>");
     let plan = open_dialog(&mut app, &row, 2, DryRun::Passed);
-    update(&mut app, Msg::Quiet);
-    press(&mut app, &plan.typed());
+    update(&mut app, Event::Quiet);
+    press(&mut app, &plan.needs().typed);
     let shown = drawn(&mut app, 80, 24);
-    assert!(shown.contains(&format!("{}▏", plan.typed())), "{shown}");
+    assert!(
+        shown.contains(&format!("{}▏", plan.needs().typed)),
+        "{shown}"
+    );
 }
 
 #[test]
 fn unbracketed_paste_does_not_get_past_the_dialog() {
     let mut app = armed(Rules::default());
     open_dialog(&mut app, PVC, 2, DryRun::Passed);
-    update(&mut app, Msg::Quiet);
+    update(&mut app, Event::Quiet);
     press(&mut app, "first<enter>:nodes<enter>");
     assert!(drawn(&mut app, 120, 40).contains("Proceed?"));
-    update(&mut app, Msg::Quiet);
+    update(&mut app, Event::Quiet);
     key(&mut app, KeyCode::Esc);
     assert!(drawn(&mut app, 120, 40).contains("cancelled: nothing was changed"));
 }
@@ -387,7 +400,7 @@ fn an_ignored_key_gets_a_reason() {
         ("<tab>y", "ignored: pressed too fast"),
     ] {
         press(&mut app, keys);
-        update(&mut app, Msg::Quiet);
+        update(&mut app, Event::Quiet);
         let shown = drawn(&mut app, 80, 24);
         assert!(shown.contains(reason), "{keys}: {shown}");
     }

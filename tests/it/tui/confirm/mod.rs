@@ -11,11 +11,11 @@ use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use redbutton::{
     domain::{Custom, Freshness, Key, Kind, Object, Pod},
     inventory::{Identity, ObjectChange, Update},
-    redbutton::{DryRun, Glass, Plan, Rules},
-    tui::{App, Effect, Msg, update},
+    redbutton::{DryRun, Glass, OperationPlan, Rules},
+    tui::{App, Event, Job},
 };
 use render::drawn;
-use screen::{key, press};
+use screen::{key, press, update};
 use serde_json::{Value, json};
 
 /// Returns an app on OpenShift with the glass closed.
@@ -28,7 +28,10 @@ fn app_with_closed_glass(rules: Rules) -> App {
         openshift: "4.20.6".into(),
         ..Identity::default()
     };
-    update(&mut app, Msg::Update(Box::new(Update::Identity(openshift))));
+    update(
+        &mut app,
+        Event::Update(Box::new(Update::Identity(openshift))),
+    );
     app
 }
 
@@ -38,27 +41,29 @@ fn armed(rules: Rules) -> App {
     press(&mut app, "Bto look at it");
     update(
         &mut app,
-        Msg::Key(KeyEvent::new(KeyCode::Char('s'), KeyModifiers::CONTROL)),
+        Event::Key(KeyEvent::new(KeyCode::Char('s'), KeyModifiers::CONTROL)),
     );
     app
 }
 
 /// Selects a row, picks the action menu entry at index `down` and opens the confirmation dialog
 /// with the given dry-run result.
-fn open_dialog(app: &mut App, row: &str, down: usize, dry_run: DryRun) -> Plan {
+fn open_dialog(app: &mut App, row: &str, down: usize, dry_run: DryRun) -> OperationPlan {
     press(app, row);
     press(app, "x");
     press(app, &"<down>".repeat(down));
-    let effects = key(app, KeyCode::Enter);
-    let plan = effects
-        .into_iter()
-        .find_map(|effect| match effect {
-            Effect::Preflight(plan) => Some(*plan),
-            _ => None,
-        })
-        .expect("a plan should be sent for a dry run");
-    update(app, Msg::Preflighted(Box::new(plan.clone()), dry_run));
-    plan
+    let (id, plan) = requested_dry_run(key(app, KeyCode::Enter));
+    update(app, Event::DryRunEnded(id, plan.clone(), dry_run));
+    *plan
+}
+
+/// Returns the ID and the plan of the dry run among `jobs`.
+fn requested_dry_run(jobs: Vec<Job>) -> (u64, Box<OperationPlan>) {
+    let requested = jobs.into_iter().find_map(|job| match job {
+        Job::DryRun(id, plan, ..) => Some((id, plan)),
+        _ => None,
+    });
+    requested.expect("a plan should be sent for a dry run")
 }
 
 const SIZES: [(u16, u16); 3] = [(80, 24), (120, 40), (200, 50)];
@@ -72,7 +77,7 @@ fn dialog_at_three_sizes() {
         for (width, height) in SIZES {
             let mut app = armed(Rules::default());
             open_dialog(&mut app, row, down, DryRun::Passed);
-            update(&mut app, Msg::Quiet);
+            update(&mut app, Event::Quiet);
             insta::assert_snapshot!(
                 format!("{name}-{width}x{height}"),
                 drawn(&mut app, width, height)
@@ -93,7 +98,7 @@ fn add_pods(app: &mut App, count: usize) {
         pod.meta.uid = format!("crowd-{nth}").into();
         pod.meta.resource_version = "1".into();
         let change = ObjectChange::Put(Object::Pod(pod.into()));
-        update(app, Msg::Update(Box::new(Update::Changes(vec![change]))));
+        update(app, Event::Update(Box::new(Update::Changes(vec![change]))));
     }
 }
 
@@ -102,7 +107,7 @@ fn thirty_affected_objects_scroll_while_the_question_stays_visible() {
     let mut app = armed(Rules::default());
     add_pods(&mut app, 30);
     open_dialog(&mut app, NODE, 1, DryRun::Passed);
-    update(&mut app, Msg::Quiet);
+    update(&mut app, Event::Quiet);
     control(&mut app, 'o');
     let mut seen = String::new();
     let top = drawn(&mut app, 80, 24);
@@ -118,7 +123,7 @@ fn thirty_affected_objects_scroll_while_the_question_stays_visible() {
             assert!(shown.contains(always), "{always}\n{shown}");
         }
         seen.push_str(&shown);
-        update(&mut app, Msg::Quiet);
+        update(&mut app, Event::Quiet);
         key(&mut app, KeyCode::Down);
     }
     for nth in 0..30 {
@@ -142,7 +147,7 @@ fn batch_of_thirty_is_summarized() {
         press(&mut app, ":pods<enter>/crowd<enter>");
         press(&mut app, &"m".repeat(30));
         open_dialog(&mut app, "", 2, DryRun::Passed);
-        update(&mut app, Msg::Quiet);
+        update(&mut app, Event::Quiet);
         insta::assert_snapshot!(
             format!("batch-{width}x{height}"),
             drawn(&mut app, width, height)
@@ -160,15 +165,15 @@ fn put(app: &mut App, kind: &str, (namespace, name): (&str, &str), body: Value) 
     };
     custom.meta.key = Key::new(namespace, name);
     let change = ObjectChange::Put(Object::Custom(custom.into()));
-    update(app, Msg::Update(Box::new(Update::Changes(vec![change]))));
+    update(app, Event::Update(Box::new(Update::Changes(vec![change]))));
 }
 
 #[test]
 fn the_offer_to_back_up_follows_what_is_read_while_the_dialog_is_open() {
     let set_snapshots = |app: &mut App, freshness: Freshness| {
         let change = Update::Freshness(Kind::VolumeSnapshot, freshness);
-        update(app, Msg::Update(Box::new(change)));
-        update(app, Msg::Tick(now()));
+        update(app, Event::Update(Box::new(change)));
+        update(app, Event::Tick(now()));
     };
     let offers_backup = |app: &mut App| drawn(app, 120, 40).contains("ctrl-n to back up now");
     let mut app = armed(Rules::default());
@@ -254,7 +259,7 @@ fn backup_without_volume_data_does_not_count() {
         json!({"spec": spec, "status": status}),
     );
     let plan = open_dialog(&mut app, PVC, 2, DryRun::Passed);
-    assert_eq!(plan.typed(), "lose the data of plex-config");
+    assert_eq!(plan.needs().typed, "lose the data of plex-config");
     let mut impact_lines = plan.impact.iter();
     let is_listed = impact_lines.any(|line| line.text.contains("has only the manifest"));
     assert!(is_listed, "{:?}", plan.impact);
@@ -270,25 +275,18 @@ fn replica_count_is_editable_in_the_menu() {
     assert!(drawn(&mut app, 120, 40).contains("▶ scale to 3"));
     press(&mut app, "12");
     assert!(drawn(&mut app, 120, 40).contains("▶ scale to 12"));
-    let plan = key(&mut app, KeyCode::Enter)
-        .into_iter()
-        .find_map(|effect| match effect {
-            Effect::Preflight(plan) => Some(*plan),
-            _ => None,
-        });
-    let commands = plan.unwrap().commands;
+    let (_, plan) = requested_dry_run(key(&mut app, KeyCode::Enter));
+    let commands = plan.commands;
     assert!(commands[0].ends_with("--replicas=12"), "{commands:?}");
 }
 
-fn control(app: &mut App, letter: char) -> Vec<Effect> {
+fn control(app: &mut App, letter: char) -> Vec<Job> {
     let key = KeyEvent::new(KeyCode::Char(letter), KeyModifiers::CONTROL);
-    update(app, Msg::Key(key))
+    update(app, Event::Key(key))
 }
 
-fn executes(effects: &[Effect]) -> bool {
-    effects
-        .iter()
-        .any(|effect| matches!(effect, Effect::Execute { .. }))
+fn executes(jobs: &[Job]) -> bool {
+    jobs.iter().any(|job| matches!(job, Job::Execute { .. }))
 }
 
 #[test]
@@ -299,7 +297,7 @@ fn only_a_deliberate_key_press_confirms() {
     for code in [KeyCode::Tab, KeyCode::Char('y')] {
         assert!(!executes(&key(&mut app, code)));
     }
-    update(&mut app, Msg::Quiet);
+    update(&mut app, Event::Quiet);
     // A burst of keys, as from an unbracketed paste, and then a key held down.
     for _ in 0..1000 {
         assert!(!executes(&key(&mut app, KeyCode::Tab)));
@@ -309,11 +307,11 @@ fn only_a_deliberate_key_press_confirms() {
     for _ in 0..1000 {
         assert!(!executes(&key(&mut app, KeyCode::Char('y'))));
     }
-    update(&mut app, Msg::Paste("y".repeat(10_000)));
+    update(&mut app, Event::Paste("y".repeat(10_000)));
     assert!(!executes(&key(&mut app, KeyCode::Enter)));
-    update(&mut app, Msg::Quiet);
+    update(&mut app, Event::Quiet);
     assert!(!executes(&key(&mut app, KeyCode::Enter)));
-    update(&mut app, Msg::Quiet);
+    update(&mut app, Event::Quiet);
     assert!(executes(&key(&mut app, KeyCode::Char('y'))));
 }
 
@@ -321,7 +319,7 @@ fn only_a_deliberate_key_press_confirms() {
 fn y_alone_confirms_where_no_text_is_typed() {
     let mut app = armed(Rules::default());
     open_dialog(&mut app, HOMER, 0, DryRun::Passed);
-    update(&mut app, Msg::Quiet);
+    update(&mut app, Event::Quiet);
     assert!(drawn(&mut app, 80, 24).contains("press y to confirm"));
     assert!(executes(&key(&mut app, KeyCode::Char('y'))));
 }
@@ -332,10 +330,10 @@ fn a_long_command_is_confirmed_only_after_all_of_it_was_on_screen() {
     let settings: Vec<String> = (0..200).map(|nth| format!("--set k{nth:03}=v")).collect();
     let line = format!("helm upgrade plex ./plex {}", settings.join(" "));
     type_command(&mut app, &line);
-    update(&mut app, Msg::Quiet);
+    update(&mut app, Event::Quiet);
     let (mut seen, mut pages) = (drawn(&mut app, 80, 24), 1);
     while drawn(&mut app, 80, 24).contains("still to read") {
-        update(&mut app, Msg::Quiet);
+        update(&mut app, Event::Quiet);
         assert!(!runs(&key(&mut app, KeyCode::Char('y'))), "{seen}");
         // End skips no line that must be read.
         key(&mut app, KeyCode::End);
@@ -348,7 +346,7 @@ fn a_long_command_is_confirmed_only_after_all_of_it_was_on_screen() {
     }
     key(&mut app, KeyCode::Home);
     drawn(&mut app, 80, 24);
-    update(&mut app, Msg::Quiet);
+    update(&mut app, Event::Quiet);
     assert!(runs(&key(&mut app, KeyCode::Char('y'))));
 }
 
@@ -375,10 +373,10 @@ fn staging_and_committing_need_no_glass_but_a_push_of_unknown_effect_does() {
 fn nothing_is_executed_if_the_glass_expires_during_the_dialog() {
     let mut app = armed(Rules::default());
     open_dialog(&mut app, NODE, 0, DryRun::Passed);
-    update(&mut app, Msg::Tick(now() + Duration::from_secs(16 * 60)));
-    update(&mut app, Msg::Quiet);
+    update(&mut app, Event::Tick(now() + Duration::from_secs(16 * 60)));
+    update(&mut app, Event::Quiet);
     key(&mut app, KeyCode::Tab);
-    update(&mut app, Msg::Quiet);
+    update(&mut app, Event::Quiet);
     assert!(!executes(&key(&mut app, KeyCode::Char('y'))));
     let shown = drawn(&mut app, 120, 40);
     assert!(shown.contains("Reason?"), "{shown}");
@@ -390,7 +388,7 @@ fn raised_tier_requires_stronger_confirmation() {
     let mut app = armed(Rules::new(&raised, 30).unwrap());
     // Restart is now listed after the lower-tier actions.
     open_dialog(&mut app, HOMER, 2, DryRun::Passed);
-    update(&mut app, Msg::Quiet);
+    update(&mut app, Event::Quiet);
     let shown = drawn(&mut app, 120, 40);
     for expected in [
         "raises workload.restart to the tier catastrophe",
@@ -401,20 +399,20 @@ fn raised_tier_requires_stronger_confirmation() {
     }
 }
 
-fn runs(effects: &[Effect]) -> bool {
-    let is_run = |effect: &Effect| matches!(effect, Effect::Run { .. });
-    effects.iter().any(is_run)
+fn runs(jobs: &[Job]) -> bool {
+    let is_run = |job: &Job| matches!(job, Job::Run { .. });
+    jobs.iter().any(is_run)
 }
 
 /// Types a command and passes the dry run of the resulting plan.
 fn type_command(app: &mut App, line: &str) {
     press(app, ":");
     press(app, line);
-    let mut effects = key(app, KeyCode::Enter);
-    while let Some(effect) = effects.pop() {
-        effects.extend(match effect {
-            Effect::FindTool(line) => update(app, Msg::ToolFound(line)),
-            Effect::Preflight(plan) => update(app, Msg::Preflighted(plan, DryRun::Passed)),
+    let mut jobs = key(app, KeyCode::Enter);
+    while let Some(job) = jobs.pop() {
+        jobs.extend(match job {
+            Job::FindTool(line) => update(app, Event::ToolFound(line)),
+            Job::DryRun(id, plan, ..) => update(app, Event::DryRunEnded(id, plan, DryRun::Passed)),
             _ => Vec::new(),
         });
     }
@@ -424,7 +422,7 @@ fn type_command(app: &mut App, line: &str) {
 fn typed_command_shows_the_same_impact_as_the_built_in_action() {
     let mut app = armed(Rules::default());
     type_command(&mut app, "oc delete pvc plex-config -n media");
-    update(&mut app, Msg::Quiet);
+    update(&mut app, Event::Quiet);
     for (width, height) in SIZES {
         insta::assert_snapshot!(
             format!("typed-claim-{width}x{height}"),
@@ -434,8 +432,8 @@ fn typed_command_shows_the_same_impact_as_the_built_in_action() {
     // Typing the verb is not enough: the confirmation must name the data that is lost.
     press(&mut app, "delete");
     key(&mut app, KeyCode::Tab);
-    update(&mut app, Msg::Tick(now() + Duration::from_secs(60)));
-    update(&mut app, Msg::Quiet);
+    update(&mut app, Event::Tick(now() + Duration::from_secs(60)));
+    update(&mut app, Event::Quiet);
     assert!(!runs(&key(&mut app, KeyCode::Char('y'))));
     assert!(drawn(&mut app, 120, 40).contains("not confirmed"));
 }
@@ -444,7 +442,7 @@ fn typed_command_shows_the_same_impact_as_the_built_in_action() {
 fn typed_command_needs_deliberate_confirmation_and_can_be_remembered() {
     let mut app = armed(Rules::default());
     type_command(&mut app, "helm upgrade plex ./plex");
-    update(&mut app, Msg::Quiet);
+    update(&mut app, Event::Quiet);
     press(&mut app, "a");
     for (width, height) in SIZES {
         insta::assert_snapshot!(
@@ -457,40 +455,43 @@ fn typed_command_needs_deliberate_confirmation_and_can_be_remembered() {
         assert!(!runs(&key(&mut app, KeyCode::Char('y'))));
     }
     key(&mut app, KeyCode::Tab);
-    update(&mut app, Msg::Quiet);
-    let effects = key(&mut app, KeyCode::Char('y'));
-    assert!(runs(&effects));
-    let learnt = effects.iter().find_map(|effect| match effect {
-        Effect::Learn { pattern, .. } => Some(pattern.as_str()),
+    update(&mut app, Event::Quiet);
+    let jobs = key(&mut app, KeyCode::Char('y'));
+    assert!(runs(&jobs));
+    let learnt = jobs.iter().find_map(|job| match job {
+        Job::Learn { pattern, .. } => Some(pattern.as_str()),
         _ => None,
     });
     assert_eq!(learnt, Some("helm upgrade *"));
     // From now on the command runs without confirmation.
     press(&mut app, ":helm upgrade plex ./plex");
-    let [Effect::FindTool(line)] = &key(&mut app, KeyCode::Enter)[..] else {
-        panic!("expected a FindTool effect");
+    let [Job::FindTool(line)] = &key(&mut app, KeyCode::Enter)[..] else {
+        panic!("expected a FindTool job");
     };
-    assert!(runs(&update(&mut app, Msg::ToolFound(line.clone()))));
+    assert!(runs(&update(&mut app, Event::ToolFound(line.clone()))));
 }
 
 #[test]
 fn command_keeps_running_and_keeps_its_output_until_its_screen_is_closed() {
     let mut app = armed(Rules::default());
     press(&mut app, ":oc get pods -A");
-    let effects = key(&mut app, KeyCode::Enter);
-    let [Effect::Run { id: command, .. }] = effects[..] else {
-        panic!("{effects:?}");
+    let jobs = key(&mut app, KeyCode::Enter);
+    let [Job::Run { id: command, .. }] = jobs[..] else {
+        panic!("expected only a Run job");
     };
     press(&mut app, ":pods<enter>/homer<enter>");
-    let effects = key(&mut app, KeyCode::Char('L'));
-    let [Effect::FetchLog { id: log, .. }] = effects[..] else {
-        panic!("{effects:?}");
+    let jobs = key(&mut app, KeyCode::Char('L'));
+    let [Job::Log(request)] = &jobs[..] else {
+        panic!("expected only a Log job");
     };
-    update(&mut app, Msg::LogPart(command, "nothing is lost\n".into()));
+    let log = request.id;
+    update(
+        &mut app,
+        Event::LogPart(command, "nothing is lost\n".into()),
+    );
     // The program does not quit while a command is running.
     assert!(key(&mut app, KeyCode::Char('q')).is_empty());
-    let stops =
-        |effects: &[Effect], id| matches!(effects, [Effect::StopLog(stopped)] if *stopped == id);
+    let stops = |jobs: &[Job], id| matches!(jobs, [Job::StopLog(stopped)] if *stopped == id);
     assert!(stops(&key(&mut app, KeyCode::Esc), log));
     // Switching panes replaces the table, not the command's screen.
     assert!(key(&mut app, KeyCode::Char('1')).is_empty());
@@ -498,17 +499,14 @@ fn command_keeps_running_and_keeps_its_output_until_its_screen_is_closed() {
     let seen = drawn(&mut app, 80, 24);
     assert!(seen.contains("nothing is lost"), "{seen}");
     assert!(stops(&key(&mut app, KeyCode::Esc), command));
-    assert!(matches!(
-        key(&mut app, KeyCode::Char('q'))[..],
-        [Effect::Quit]
-    ));
+    assert!(matches!(key(&mut app, KeyCode::Char('q'))[..], [Job::Quit]));
 }
 
 #[test]
 fn a_typo_in_the_typed_text_is_corrected_in_place() {
     let mut app = armed(Rules::default());
     open_dialog(&mut app, PVC, 2, DryRun::Passed);
-    update(&mut app, Msg::Quiet);
+    update(&mut app, Event::Quiet);
     press(&mut app, "lex-confg");
     key(&mut app, KeyCode::Left);
     press(&mut app, "i");

@@ -2,12 +2,12 @@
 
 use redbutton::{
     sources::dump::read,
-    tui::{Effect, Msg, update},
+    tui::{Event, Job},
 };
 use serde_json::json;
 
 use super::{KeyCode, assert_shows, contexts::context_switch, shown};
-use crate::common::screen::{app, app_on, key, press, theme};
+use crate::common::screen::{app, app_on, key, press, theme, update};
 
 #[test]
 fn a_namespace_is_given_as_in_oc() {
@@ -104,9 +104,9 @@ fn the_forms_of_k9s_filter_and_select() {
 fn a_table_of_another_context_opens_after_the_switch() {
     let mut app = app(false);
     press(&mut app, ":pods @work shop app=web");
-    let effects = key(&mut app, KeyCode::Enter);
-    assert!(matches!(&effects[..], [Effect::SwitchContext(name)] if name == "work"));
+    let jobs = key(&mut app, KeyCode::Enter);
+    assert!(matches!(&jobs[..], [Job::SwitchContext(name)] if name == "work"));
     assert!(!shown(&mut app).contains("app=web"));
-    update(&mut app, Msg::Fresh(Box::new(context_switch())));
+    update(&mut app, Event::ContextSwitched(Box::new(context_switch())));
     assert_shows(&mut app, &["only shop", "-l app=web"]);
 }

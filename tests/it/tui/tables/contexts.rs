@@ -24,7 +24,7 @@ fn context_switch_shows_that_contexts_interrupted_changes() {
         unsettled: vec![intent],
         ..context_switch()
     };
-    update(&mut app, Msg::Fresh(Box::new(switch)));
+    update(&mut app, Event::ContextSwitched(Box::new(switch)));
     assert_shows(&mut app, &["never recorded", "oc rollout restart"]);
 }
 
@@ -32,7 +32,7 @@ fn context_switch_shows_that_contexts_interrupted_changes() {
 fn context_switch_discards_the_command_being_typed() {
     let mut app = app(false);
     press(&mut app, ":oc delete pod");
-    update(&mut app, Msg::Fresh(Box::new(context_switch())));
+    update(&mut app, Event::ContextSwitched(Box::new(context_switch())));
     let shown = shown(&mut app);
     assert!(!shown.contains("oc delete"), "{shown}");
 }
@@ -50,9 +50,9 @@ fn live() -> (App, impl Fn(&mut App, i64) -> bool) {
         at(0),
     );
     let requests_scan = move |app: &mut App, second| {
-        let effects = update(app, Msg::Tick(at(second)));
-        let is_scan = |effect: &Effect| matches!(effect, Effect::Survey { .. });
-        effects.iter().any(is_scan)
+        let jobs = update(app, Event::Tick(at(second)));
+        let is_scan = |job: &Job| matches!(job, Job::Scan { .. });
+        jobs.iter().any(is_scan)
     };
     (app, requests_scan)
 }
@@ -63,7 +63,7 @@ fn first_scan_of_each_context_waits_for_loading_kinds() {
     let add_pod = |app: &mut App| {
         let pod = Object::Pod(Pod::default().into());
         let changes = Update::Changes(vec![ObjectChange::Put(pod)]);
-        update(app, Msg::Update(Box::new(changes)));
+        update(app, Event::Update(Box::new(changes)));
     };
     assert!(!requests_scan(&mut app, 0), "there are no pods yet");
     add_pod(&mut app);
@@ -72,7 +72,7 @@ fn first_scan_of_each_context_waits_for_loading_kinds() {
         requests_scan(&mut app, 31),
         "the wait should have timed out"
     );
-    update(&mut app, Msg::Fresh(Box::new(context_switch())));
+    update(&mut app, Event::ContextSwitched(Box::new(context_switch())));
     add_pod(&mut app);
     assert!(
         !requests_scan(&mut app, 40),
@@ -86,7 +86,7 @@ fn scan_does_not_wait_for_forbidden_pods() {
     let (mut app, requests_scan) = live();
     let forbidden = Freshness::Forbidden(Default::default());
     let freshness = Update::Freshness(Kind::Pod, forbidden);
-    update(&mut app, Msg::Update(Box::new(freshness)));
+    update(&mut app, Event::Update(Box::new(freshness)));
     assert!(
         !requests_scan(&mut app, 0),
         "the other kinds are still loading"
@@ -99,9 +99,9 @@ fn new_context_is_scanned_while_the_previous_scan_is_pending() {
     let mut app = app(false);
     let now = now();
     let requested_scan = |app: &mut App| {
-        let effects = update(app, Msg::Tick(now));
-        effects.into_iter().find_map(|effect| match effect {
-            Effect::Survey { inventory, .. } => Some(inventory),
+        let jobs = update(app, Event::Tick(now));
+        jobs.into_iter().find_map(|job| match job {
+            Job::Scan { inventory, .. } => Some(inventory),
             _ => None,
         })
     };
@@ -110,13 +110,13 @@ fn new_context_is_scanned_while_the_previous_scan_is_pending() {
         requested_scan(&mut app).is_none(),
         "only one scan should run at a time"
     );
-    let effects = update(&mut app, Msg::Fresh(Box::new(context_switch())));
-    assert!(matches!(effects[..], [Effect::Arrived]), "{effects:?}");
+    let jobs = update(&mut app, Event::ContextSwitched(Box::new(context_switch())));
+    assert!(matches!(jobs[..], [Job::AcknowledgeSwitch]));
     let pod = before.pods.iter().next().unwrap().clone();
     let change = ObjectChange::Put(Object::Pod(pod));
     update(
         &mut app,
-        Msg::Update(Box::new(Update::Changes(vec![change]))),
+        Event::Update(Box::new(Update::Changes(vec![change]))),
     );
     let after = requested_scan(&mut app).unwrap();
     assert_eq!(after.pods.iter().count(), 1);

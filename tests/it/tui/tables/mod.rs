@@ -14,10 +14,10 @@ use redbutton::{
     insight::timeline::{ChangeKind, TimedChange},
     inventory::{ObjectChange, SourceId, SourceState, SourceStatus, Update},
     journal::{EntryKind, Record, Registry},
-    tui::{App, ContextSwitch, Effect, Keymap, Msg, StartMode, update},
+    tui::{App, ContextSwitch, Event, Job, Keymap, StartMode},
 };
 use render::drawn;
-use screen::{app, key, press, theme};
+use screen::{app, key, press, theme, update};
 
 fn shown(app: &mut App) -> String {
     drawn(app, 120, 30)
@@ -130,7 +130,7 @@ fn mouse_wheel_does_not_scroll_behind_an_overlay() {
     let before = shown(&mut app);
     for overlay in ["?", "N", "x"] {
         press(&mut app, overlay);
-        update(&mut app, Msg::Scroll(3));
+        update(&mut app, Event::Scroll(3));
         press(&mut app, "<esc>");
         assert_eq!(shown(&mut app), before, "{overlay}");
     }
@@ -148,8 +148,8 @@ fn a_context_is_chosen_from_the_list() {
     let mut app = app(false).with_contexts(vec!["lab".into(), "work".into()]);
     press(&mut app, ":ctx<enter>wo");
     assert_shows(&mut app, &["Context", "work", "1 of 2"]);
-    let effects = key(&mut app, KeyCode::Enter);
-    assert!(matches!(&effects[..], [Effect::SwitchContext(name)] if name == "work"));
+    let jobs = key(&mut app, KeyCode::Enter);
+    assert!(matches!(&jobs[..], [Job::SwitchContext(name)] if name == "work"));
 }
 
 #[test]
@@ -165,7 +165,7 @@ fn click_selects_a_row_or_sorts_by_a_column_header() {
     let column = line.chars().take_while(|c| *c != 'C').count();
     let click = |app: &mut App, x: usize, y: usize| {
         let (x, y) = (u16::try_from(x).unwrap(), u16::try_from(y).unwrap());
-        update(app, Msg::Click(x, y));
+        update(app, Event::Click(x, y));
         app.derive();
     };
     click(&mut app, column + 1, head);
@@ -192,7 +192,7 @@ fn click_focuses_a_pane() {
     let x = line.chars().take_while(|c| *c != '5').count();
     update(
         &mut app,
-        Msg::Click(u16::try_from(x).unwrap(), u16::try_from(y).unwrap()),
+        Event::Click(u16::try_from(x).unwrap(), u16::try_from(y).unwrap()),
     );
     press(&mut app, "/");
     assert_shows(&mut app, &["VMs · "]);
@@ -202,7 +202,7 @@ fn click_focuses_a_pane() {
 fn loading_list_shows_progress() {
     let mut app = app(false);
     let loading = Update::Freshness(Kind::Claim, Freshness::Loading(300, Some(1000)));
-    update(&mut app, Msg::Update(Box::new(loading)));
+    update(&mut app, Event::Update(Box::new(loading)));
     press(&mut app, ":pvc<enter>");
     assert_shows(&mut app, &["◌ 300 of 1000 ■■■·······"]);
 }
@@ -213,7 +213,7 @@ fn text_search_counts_matches_and_moves_in_both_directions() {
     press(&mut app, ":pods<enter>/prometheus-0<enter>y");
     let about = ObjectRef::new("Pod", "monitoring", "prometheus-0");
     let yaml = "kind: Pod\nname: a\nspec:\n  name: b\n  other: c\n  name: d\n";
-    update(&mut app, Msg::Yaml(about, Ok(yaml.into())));
+    update(&mut app, Event::Yaml(about, Ok(yaml.into())));
     press(&mut app, "/name<enter>");
     assert_shows(&mut app, &["match 1 of 3"]);
     press(&mut app, "n");
@@ -227,7 +227,7 @@ fn yaml_loads_while_another_screen_is_on_top() {
     let mut app = app(false);
     press(&mut app, ":pods<enter>/prometheus-0<enter>y:pvc<enter>");
     let about = ObjectRef::new("Pod", "monitoring", "prometheus-0");
-    update(&mut app, Msg::Yaml(about, Ok("kind: Pod\n".into())));
+    update(&mut app, Event::Yaml(about, Ok("kind: Pod\n".into())));
     press(&mut app, "<esc>");
     assert_shows(&mut app, &["YAML · ", "kind: Pod"]);
 }
@@ -236,13 +236,13 @@ fn yaml_loads_while_another_screen_is_on_top() {
 fn quitting_from_help_is_blocked_while_a_command_runs() {
     let mut app = app(false);
     press(&mut app, ":!oc get pods<enter>?");
-    let quit = || Msg::Key(crossterm::event::KeyCode::Char('q').into());
-    let effects = update(&mut app, quit());
-    assert!(effects.is_empty(), "{effects:?}");
+    let quit = || Event::Key(crossterm::event::KeyCode::Char('q').into());
+    let jobs = update(&mut app, quit());
+    assert!(jobs.is_empty());
     assert_shows(&mut app, &["a command is still running"]);
-    update(&mut app, Msg::LogEnd(1, None));
-    let effects = update(&mut app, quit());
-    assert!(matches!(effects[..], [Effect::Quit]), "{effects:?}");
+    update(&mut app, Event::LogEnd(1, None));
+    let jobs = update(&mut app, quit());
+    assert!(matches!(jobs[..], [Job::Quit]));
 }
 
 #[test]
@@ -407,26 +407,23 @@ fn timeline_action_opens_its_journal_record() {
         object: ObjectRef::new("Deployment", "media", "sonarr"),
         what: "oc scale deploy/sonarr --replicas=0 by sigtom (too loud): done".into(),
     };
-    update(&mut app, Msg::Deeds(vec![action]));
+    update(&mut app, Event::Actions(vec![action]));
     press(&mut app, "/change:action<enter>");
-    let effects = key(&mut app, KeyCode::Enter);
-    let [Effect::ReadJournal { about, of }] = &effects[..] else {
-        panic!("{effects:?}");
+    let jobs = key(&mut app, KeyCode::Enter);
+    let [Job::ReadJournal { about, of }] = &jobs[..] else {
+        panic!("expected only a ReadJournal job");
     };
     assert_eq!(*of, Some(at));
     let record = "change      2026-01-02\nwhy         too loud\n";
-    update(&mut app, Msg::Yaml(about.clone(), Ok(record.into())));
+    update(&mut app, Event::Yaml(about.clone(), Ok(record.into())));
     assert_shows(&mut app, &["journal · 2026-01-02 03:04:05", "too loud"]);
     let save = crossterm::event::KeyEvent::new(
         crossterm::event::KeyCode::Char('s'),
         crossterm::event::KeyModifiers::CONTROL,
     );
-    let effects = update(&mut app, Msg::Key(save));
-    assert!(matches!(&effects[..], [Effect::Save(name, _)] if name == "journal.txt"));
+    let jobs = update(&mut app, Event::Key(save));
+    assert!(matches!(&jobs[..], [Job::Save(name, _)] if name == "journal.txt"));
     press(&mut app, "<esc>:journal");
-    let effects = key(&mut app, KeyCode::Enter);
-    assert!(matches!(
-        &effects[..],
-        [Effect::ReadJournal { of: None, .. }]
-    ));
+    let jobs = key(&mut app, KeyCode::Enter);
+    assert!(matches!(&jobs[..], [Job::ReadJournal { of: None, .. }]));
 }

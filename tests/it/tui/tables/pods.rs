@@ -59,6 +59,6 @@ fn a_new_pod_joins_the_table() {
     pod.meta.key = Key::new("shop", "new-pod");
     pod.meta.labels = redbutton::domain::Labels::new(vec![("app".into(), "web".into())]);
     let changes = vec![ObjectChange::Put(Object::Pod(pod.into()))];
-    update(&mut app, Msg::Update(Box::new(Update::Changes(changes))));
+    update(&mut app, Event::Update(Box::new(Update::Changes(changes))));
     assert_shows(&mut app, &["pods · 3 · of", "new-pod"]);
 }

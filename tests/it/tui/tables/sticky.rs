@@ -13,7 +13,7 @@ fn deleted_rows_are_unmarked() {
         .filter(|pod| pod.meta.name().starts_with("nautobot-nsplx"));
     let deleted = deleted.map(|pod| ObjectChange::Gone(Kind::Pod, pod.meta.key.clone()));
     let deleted = Update::Changes(deleted.collect());
-    update(&mut app, Msg::Update(Box::new(deleted)));
+    update(&mut app, Event::Update(Box::new(deleted)));
     press(&mut app, "<esc>");
     assert!(!shown(&mut app).contains("marked"));
     press(&mut app, "x");
@@ -50,7 +50,7 @@ fn details_stay_visible_under_a_long_error_banner() {
         ..SourceStatus::default()
     };
     let lost = Update::Source(SourceId::Kube, status);
-    update(&mut app, Msg::Update(Box::new(lost)));
+    update(&mut app, Event::Update(Box::new(lost)));
     let seen = drawn(&mut app, 120, 40);
     assert!(seen.contains("Pod monitoring/prometheus-0"), "{seen}");
 }
@@ -61,7 +61,7 @@ fn namespace_selection_applies_everywhere_and_is_shown_where_relevant() {
     press(&mut app, "Nmonit<enter><esc>");
     update(
         &mut app,
-        Msg::Tick(now() + std::time::Duration::from_secs(9)),
+        Event::Tick(now() + std::time::Duration::from_secs(9)),
     );
     let overview = drawn(&mut app, 200, 50);
     let head = overview.lines().nth(1).unwrap();
@@ -86,7 +86,7 @@ fn wrapping_resets_horizontal_scrolling() {
     let mut app = app(false);
     press(&mut app, ":pods<enter>/prometheus-0<enter>y");
     let about = ObjectRef::new("Pod", "monitoring", "prometheus-0");
-    update(&mut app, Msg::Yaml(about, Ok("kind: Pod\n".into())));
+    update(&mut app, Event::Yaml(about, Ok("kind: Pod\n".into())));
     press(&mut app, "<right>");
     assert!(!shown(&mut app).contains("kind: Pod"));
     press(&mut app, "w<right>");
@@ -103,7 +103,10 @@ fn application_being_deleted_is_shown_as_terminating() {
     let mut homer = (**homer.unwrap()).clone();
     homer.meta.deleting = now().into();
     let put = ObjectChange::Put(Object::App(homer.into()));
-    update(&mut app, Msg::Update(Box::new(Update::Changes(vec![put]))));
+    update(
+        &mut app,
+        Event::Update(Box::new(Update::Changes(vec![put]))),
+    );
     assert!(drawn(&mut app, 200, 50).contains("Terminating"));
     press(&mut app, ":apps<enter>/homer<enter>");
     assert_shows(&mut app, &["Terminating"]);
@@ -128,7 +131,7 @@ fn host_figures_are_never_truncated() {
         ..PveState::default()
     };
     let proxmox_update = Update::Proxmox("wow-prox1".into(), state.into());
-    update(&mut app, Msg::Update(Box::new(proxmox_update)));
+    update(&mut app, Event::Update(Box::new(proxmox_update)));
     for width in 110..210 {
         let overview = drawn(&mut app, width, 60);
         let mut parts = overview.split('│');
@@ -141,7 +144,7 @@ fn host_figures_are_never_truncated() {
 #[test]
 fn listed_applications_without_data_are_shown_as_loading() {
     let mut app = app(false);
-    update(&mut app, Msg::Fresh(Box::new(context_switch())));
+    update(&mut app, Event::ContextSwitched(Box::new(context_switch())));
     let live = SourceStatus {
         state: SourceState::Live(now()),
         heard: Some(now()),
@@ -153,11 +156,11 @@ fn listed_applications_without_data_are_shown_as_loading() {
     };
     let argo = Update::Source(SourceId::Argo("gitops".into()), live);
     for event in [argo, listed(&["plex"])] {
-        update(&mut app, Msg::Update(Box::new(event)));
+        update(&mut app, Event::Update(Box::new(event)));
     }
     press(&mut app, ":apps<enter>");
     assert_shows(&mut app, &["◌ Waiting for the first applications."]);
-    update(&mut app, Msg::Update(Box::new(listed(&[]))));
+    update(&mut app, Event::Update(Box::new(listed(&[]))));
     press(&mut app, "<esc>:apps<enter>");
     assert_shows(&mut app, &["No applications."]);
 }
