@@ -51,8 +51,6 @@ pub use kubernetes::condition::*;
 pub(crate) use kubernetes::config_data::*;
 pub use kubernetes::custom::*;
 pub use kubernetes::event::*;
-pub(crate) use kubernetes::extra::*;
-pub(crate) use kubernetes::extra_accessors::*;
 pub use kubernetes::kind::*;
 pub(crate) use kubernetes::kind_name::*;
 pub use kubernetes::labels::*;

@@ -25,14 +25,14 @@ impl Inventory {
 
     /// A VM keeps the copy of its instancetype that KubeVirt made for it, even if the original changes.
     fn revision_size(&self, vm: &Vm) -> Option<VmSize> {
-        let name = vm.instancetype_revision()?;
+        let name = vm.instancetype_revision.as_ref()?;
         let revision = self.revisions.find(vm.meta.namespace(), name)?;
-        revision.instancetype_size()
+        revision.instancetype_size.as_deref().copied()
     }
 
     fn instancetype_size(&self, vm: &Vm) -> Option<VmSize> {
         // singular or plural, in any case; the default is the cluster-wide kind
-        let kind = vm.instancetype_kind().to_lowercase();
+        let kind = vm.instancetype_kind.to_lowercase();
         let (kind, namespace) = if kind.starts_with("virtualmachineinstancetype") {
             ("VirtualMachineInstancetype", &**vm.meta.namespace())
         } else {

@@ -1,6 +1,6 @@
 //! Namespaces, ResourceQuotas, LimitRanges, and the names and keys of ConfigMaps and Secrets.
 
-use crate::domain::{HasMeta, Meta, ResourceList, Text};
+use crate::domain::{Condition, HasMeta, List, Meta, ResourceList, Text};
 
 /// A Namespace.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -10,7 +10,7 @@ pub struct Namespace {
     /// `Active` or `Terminating`.
     pub phase: Text,
     /// Conditions of a namespace that is being deleted.
-    pub conditions: crate::domain::List<crate::domain::Condition>,
+    pub conditions: List<Condition>,
 }
 
 impl HasMeta for Namespace {
@@ -72,9 +72,12 @@ pub struct ConfigObject {
     /// Object metadata.
     pub meta: Meta,
     /// Its keys; `None` where only metadata could be read.
-    pub keys: Option<Vec<Text>>,
+    pub keys: Option<List<Text>>,
     /// Type of a Secret; empty for a ConfigMap.
     pub kind: Text,
+    /// The Velero resource policy that a ConfigMap holds. It is known only from dumps. It stays a
+    /// JSON document, because a setting that is not known here must be reported.
+    pub resource_policy: Option<Text>,
 }
 
 impl HasMeta for ConfigObject {

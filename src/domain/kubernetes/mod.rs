@@ -6,8 +6,6 @@ pub(super) mod condition;
 pub(super) mod config_data;
 pub(super) mod custom;
 pub(super) mod event;
-pub(super) mod extra;
-pub(super) mod extra_accessors;
 pub(super) mod kind;
 pub(super) mod kind_name;
 mod label_selector;

@@ -1,5 +1,7 @@
 //! Services, ingresses, network policies.
 
+use std::ops::RangeInclusive;
+
 use crate::domain::{HasMeta, Labels, List, Meta, Selector, Text};
 
 /// A Service.
@@ -19,6 +21,10 @@ pub struct Service {
     pub balancer: List<Text>,
     /// External name; may be empty.
     pub external_name: Text,
+    /// `externalTrafficPolicy: Local`.
+    pub has_local_traffic_policy: bool,
+    /// `loadBalancerIP`.
+    pub requested_address: Option<Text>,
 }
 
 impl HasMeta for Service {
@@ -49,9 +55,8 @@ pub struct Ingress {
     pub meta: Meta,
     /// IngressClass; may be empty.
     pub class: Text,
-    /// Rules: host, path, service, port (number or name). The default backend comes last, without host
-    /// and path.
-    pub rules: Vec<(Text, Text, Text, Text)>,
+    /// Rules. The default backend comes last.
+    pub rules: Vec<IngressRule>,
     /// TLS blocks: hosts and Secret.
     pub tls: Vec<(Vec<Text>, Text)>,
     /// Addresses it is served at.
@@ -64,6 +69,23 @@ impl HasMeta for Ingress {
     }
 }
 
+/// One path of an Ingress, or its default backend.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct IngressRule {
+    /// Host; may be empty.
+    pub host: Text,
+    /// Path; may be empty.
+    pub path: Text,
+    /// The name of the Service; empty for another kind of backend.
+    pub service: Text,
+    /// The Service's port, as a number or a name.
+    pub port: Text,
+    /// `pathType: Exact`.
+    pub is_exact: bool,
+    /// Whether this is `defaultBackend`, which has no host and no path.
+    pub is_default_backend: bool,
+}
+
 /// A NetworkPolicy.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct NetworkPolicy {
@@ -73,8 +95,8 @@ pub struct NetworkPolicy {
     pub pods: Selector,
     /// `Ingress`, `Egress`.
     pub types: Vec<Text>,
-    /// Peers of all rules together.
-    pub peers: Vec<Peer>,
+    /// The ingress rules, then the egress rules.
+    pub rules: Vec<PolicyRule>,
 }
 
 impl HasMeta for NetworkPolicy {
@@ -83,11 +105,65 @@ impl HasMeta for NetworkPolicy {
     }
 }
 
+impl NetworkPolicy {
+    /// Its ingress rules, or its egress rules.
+    pub(crate) fn rules_for(&self, inbound: bool) -> impl Iterator<Item = &PolicyRule> {
+        self.rules
+            .iter()
+            .filter(move |rule| rule.inbound == inbound)
+    }
+
+    /// The number of peers in all rules.
+    pub(crate) fn peer_count(&self) -> usize {
+        self.rules.iter().map(|rule| rule.peers.len()).sum()
+    }
+}
+
+/// One entry of a NetworkPolicy's `ingress` or `egress`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct PolicyRule {
+    /// Whether it is an ingress rule rather than an egress rule.
+    pub inbound: bool,
+    /// Allowed peers; empty means all.
+    pub peers: List<Peer>,
+    /// Allowed ports; empty means all.
+    pub ports: List<PolicyPort>,
+}
+
+/// An entry in the `ports` of a NetworkPolicy's rule.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct PolicyPort {
+    /// `TCP`, `UDP` or `SCTP`.
+    pub protocol: Text,
+    /// Allowed ports.
+    pub ports: PortRange,
+}
+
+/// The ports that a [`PolicyPort`] allows.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum PortRange {
+    /// Every port.
+    All,
+    /// The container port of this name.
+    Named(Text),
+    /// A range that includes both ends.
+    Numbers(RangeInclusive<i32>),
+}
+
+impl PortRange {
+    /// Whether it includes the port with this number and these names.
+    pub(crate) fn includes(&self, number: i32, names: &[&str]) -> bool {
+        match self {
+            Self::All => true,
+            Self::Named(name) => names.contains(&name.as_str()),
+            Self::Numbers(range) => range.contains(&number),
+        }
+    }
+}
+
 /// A peer of a network policy.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Peer {
-    /// Whether the peer belongs to an ingress rule rather than an egress rule.
-    pub inbound: bool,
     /// Pods; `present` is false where the rule has no pod selector.
     pub pods: Selector,
     /// Namespaces; `present` is false where the rule has no namespace selector.
@@ -103,6 +179,9 @@ pub struct EndpointSlice {
     pub meta: Meta,
     /// Address, readiness and, where known, the pod's name.
     pub endpoints: List<(Text, bool, Text)>,
+    /// The names of the Service's ports; a name may be empty. A port is left out if no pod declares
+    /// its named `targetPort`.
+    pub port_names: List<Text>,
 }
 
 impl HasMeta for EndpointSlice {

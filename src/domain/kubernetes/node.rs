@@ -33,6 +33,8 @@ pub struct Node {
     pub runtime: Text,
     /// The `machineID`, which distinguishes a reinstalled node from its predecessor.
     pub machine_id: Text,
+    /// The `bootID`, which changes with every boot; may be empty.
+    pub boot_id: Text,
 }
 
 impl HasMeta for Node {

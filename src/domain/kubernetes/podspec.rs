@@ -50,6 +50,26 @@ pub struct PodSpec {
     pub runtime_class: Text,
     /// Termination grace period in seconds.
     pub grace_seconds: Option<i64>,
+    /// Pod-level requests, which replace those of the containers.
+    pub requests: ResourceList,
+    /// Pod-level limits.
+    pub limits: ResourceList,
+    /// `preemptionPolicy: Never`: it does not evict pods of lower priority.
+    pub never_preempts: bool,
+    /// Whether it uses dynamic resource allocation.
+    pub has_resource_claims: bool,
+    /// The `supplementalGroups` of its security context.
+    pub supplemental_groups: List<i64>,
+    /// The `nodeName` of a workload's template. A pod has its node in `Pod::node`.
+    pub template_node: Option<Text>,
+    /// DNS policy.
+    pub dns_policy: DnsPolicy,
+    /// `dnsConfig.nameservers`.
+    pub nameservers: List<Text>,
+    /// The host names of `hostAliases`.
+    pub host_aliases: List<Text>,
+    /// `enableServiceLinks: false`.
+    pub disables_service_links: bool,
 }
 
 impl PodSpec {
@@ -97,10 +117,10 @@ impl PodSpec {
                 request.or_else(|| container.limits.get(resource))
             });
             // The API server defaults the request to the pod-level limit if nothing is requested.
-            let limit = || find_amount(self.pod_limits(), resource);
+            let limit = || self.limits.get(resource);
             sum.is_zero().then(limit).flatten().unwrap_or(sum)
         };
-        let pod_level = find_amount(self.pod_requests(), resource);
+        let pod_level = self.requests.get(resource);
         pod_level.unwrap_or_else(container_total) + self.overhead.of(resource)
     }
 
@@ -115,14 +135,16 @@ impl PodSpec {
             let all_limited = lasting.all(|container| limit(container).is_some());
             all_limited.then(|| self.effective(limit))
         };
-        let pod_level = find_amount(self.pod_limits(), resource);
+        let pod_level = self.limits.get(resource);
         Some(pod_level.or_else(container_total)? + self.overhead.of(resource))
     }
 
     /// Returns the sum of the limits that are set, as `kubectl describe node` counts them: a
     /// container without a limit adds nothing, and overhead is added only to a limit.
     pub(crate) fn sum_of_limits(&self, resource: &str) -> Quantity {
-        let sum = find_amount(self.pod_limits(), resource)
+        let sum = self
+            .limits
+            .get(resource)
             .unwrap_or_else(|| self.effective(|container| container.limits.get(resource)));
         if sum.is_zero() {
             sum
@@ -152,9 +174,32 @@ impl PodSpec {
     }
 }
 
-fn find_amount(amounts: &[(Text, Quantity)], resource: &str) -> Option<Quantity> {
-    let found = amounts.iter().find(|(name, _)| *name == resource);
-    found.map(|(_, amount)| *amount)
+/// A pod's `dnsPolicy`.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub enum DnsPolicy {
+    /// The cluster's DNS, unless the pod uses the node's network.
+    #[default]
+    ClusterFirst,
+    /// The cluster's DNS.
+    ClusterFirstWithHostNet,
+    /// The node's name servers. Despite its name, this is not the default.
+    Default,
+    /// Only the name servers of `dnsConfig`.
+    None,
+    /// A value that this version does not know.
+    Unknown,
+}
+
+impl DnsPolicy {
+    pub(crate) fn parse(text: &str) -> Self {
+        match text {
+            "" | "ClusterFirst" => Self::ClusterFirst,
+            "ClusterFirstWithHostNet" => Self::ClusterFirstWithHostNet,
+            "Default" => Self::Default,
+            "None" => Self::None,
+            _ => Self::Unknown,
+        }
+    }
 }
 
 /// One container of a template.
@@ -198,6 +243,8 @@ pub struct Container {
     pub post_start: List<Text>,
     /// Working directory; may be empty.
     pub working_dir: Text,
+    /// The command of the preStop hook. It is empty for a hook that runs none.
+    pub pre_stop: Option<List<Text>>,
 }
 
 impl Container {
@@ -451,6 +498,12 @@ pub struct PodTerm {
     pub topology_key: Text,
     /// Namespaces of those pods; empty means the pod's own.
     pub namespaces: List<Text>,
+    /// The requirements of `namespaceSelector`. An empty list selects all namespaces.
+    pub namespace_selector: Option<List<Requirement>>,
+    /// The labels whose values a selected pod must share with this one.
+    pub match_label_keys: List<Text>,
+    /// The labels whose values a selected pod must not share with this one.
+    pub mismatch_label_keys: List<Text>,
 }
 
 /// A spread constraint.
@@ -464,6 +517,14 @@ pub struct Spread {
     pub when: Text,
     /// Selects the pods that are counted.
     pub selector: Selector,
+    /// The labels whose values a counted pod must share with this one.
+    pub match_label_keys: List<Text>,
+    /// `minDomains`.
+    pub min_domains: Option<usize>,
+    /// `nodeAffinityPolicy: Ignore`: the skew includes nodes that the pod's selector and affinity exclude.
+    pub ignores_node_affinity: bool,
+    /// `nodeTaintsPolicy: Honor`: the skew leaves out nodes with taints that the pod does not tolerate.
+    pub honors_taints: bool,
 }
 
 /// One requirement of a selector.

@@ -145,6 +145,8 @@ pub struct Volume {
     pub phase_since: Option<Time>,
     /// Mount options.
     pub mount_options: Vec<Text>,
+    /// Whether it has `csi.nodeStageSecretRef` or `csi.nodePublishSecretRef`.
+    pub has_mount_secret: bool,
 }
 
 impl HasMeta for Volume {

@@ -25,6 +25,16 @@ pub struct Vm {
     pub instance_type: (Text, Text),
     /// Pending state change requests, such as a start or a stop.
     pub pending: Vec<Text>,
+    /// `spec.instancetype.kind`; may be empty.
+    pub instancetype_kind: Text,
+    /// The ControllerRevision that holds its copy of the instancetype.
+    pub instancetype_revision: Option<Text>,
+    /// The memory that its pod requests for the guest, where that is not the guest's memory.
+    pub pod_memory: Option<Quantity>,
+    /// Whether the template sets `domain.memory.guest`.
+    pub has_guest_memory: bool,
+    /// `status.startFailure`. KubeVirt keeps it after the VM is halted.
+    pub start_failure: Option<StartFailure>,
 }
 
 impl HasMeta for Vm {
@@ -93,8 +103,8 @@ impl Vm {
 }
 
 /// The VMIs of a VM that ended in a row before they ran.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub(crate) struct StartFailure {
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct StartFailure {
     /// `consecutiveFailCount`.
     pub count: u32,
     /// `retryAfterTimestamp`.
@@ -144,9 +154,11 @@ impl VmSpec {
 }
 
 /// The vCPUs and the memory that a guest sees.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub(crate) struct VmSize {
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct VmSize {
+    /// Number of vCPUs.
     pub vcpus: u32,
+    /// Guest memory.
     pub memory: Quantity,
 }
 
@@ -245,6 +257,12 @@ pub struct Vmi {
     pub running_since: Option<Time>,
     /// UIDs of its launcher pods.
     pub pods: Vec<Text>,
+    /// The memory that its pod requests for the guest, without the launcher's overhead.
+    pub requested_memory: Quantity,
+    /// Whether it has a liveness probe that a paused guest would fail.
+    pub probe_forbids_pause: bool,
+    /// The node that an eviction has asked it to leave.
+    pub evacuation_node: Option<Text>,
 }
 
 impl HasMeta for Vmi {
@@ -257,6 +275,13 @@ impl Vmi {
     /// Whether its phase is final, so that no guest runs.
     pub(crate) fn has_ended(&self) -> bool {
         matches!(&*self.phase, "Succeeded" | "Failed")
+    }
+
+    /// The state of its running or last migration, if that migration has this UID.
+    pub(crate) fn migration_with_uid(&self, uid: &str) -> Option<&MigrationState> {
+        self.migration
+            .as_ref()
+            .filter(|state| state.uid.as_deref() == Some(uid))
     }
 
     /// Whether its guest is paused.
@@ -363,6 +388,12 @@ pub struct MigrationState {
     pub failure: Text,
     /// `PreCopy`, `PostCopy`, …; may be empty.
     pub mode: Text,
+    /// The UID of the migration that this describes.
+    pub uid: Option<Text>,
+    /// Whether someone asked to abort it.
+    pub is_abort_requested: bool,
+    /// How far an abort has come.
+    pub abort_status: Option<AbortStatus>,
 }
 
 /// A VirtualMachineInstanceMigration.
@@ -397,14 +428,16 @@ impl Migration {
     pub(crate) fn is_cancelled(&self) -> bool {
         let conditions = self.conditions.as_slice();
         conditions.holds("migrationAbortRequested")
-            || self.abort().is_some_and(|abort| abort.is_requested)
+            || self
+                .state
+                .as_ref()
+                .is_some_and(|state| state.is_abort_requested)
     }
 
     /// Returns its state. Older versions of KubeVirt keep it only in the VMI, until the next
     /// migration.
     pub(crate) fn state_with<'a>(&'a self, vmi: Option<&'a Vmi>) -> Option<&'a MigrationState> {
-        let vmi = vmi.filter(|vmi| vmi.migration_uid() == Some(&*self.meta.uid));
-        let reported = vmi.and_then(|vmi| vmi.migration.as_ref());
+        let reported = vmi.and_then(|vmi| vmi.migration_with_uid(&self.meta.uid));
         reported.or(self.state.as_ref())
     }
 
@@ -417,20 +450,14 @@ impl Migration {
     }
 }
 
-/// The abort of a migration.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub(crate) struct MigrationAbort {
-    /// `abortRequested`.
-    pub is_requested: bool,
-    /// `abortStatus`.
-    pub status: Option<AbortStatus>,
-}
-
 /// `migrationState.abortStatus`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub(crate) enum AbortStatus {
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum AbortStatus {
+    /// The abort is under way.
     Aborting,
+    /// The migration was aborted.
     Succeeded,
+    /// The migration could not be aborted.
     Failed,
 }
 

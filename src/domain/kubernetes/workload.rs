@@ -1,9 +1,10 @@
 //! Workload controllers, Jobs and PodDisruptionBudgets.
 
-use std::sync::Arc;
+use std::{ops::Range, sync::Arc};
 
 use crate::domain::{
-    Condition, Conditions, HasMeta, Labels, List, Meta, ObjectRef, PodSpec, Selector, Text, Time,
+    Condition, Conditions, HasMeta, Labels, List, Meta, Moment, ObjectRef, PodSpec, Selector, Text,
+    Time, VmSize,
 };
 
 /// The kind of a workload controller.
@@ -61,9 +62,44 @@ pub struct Workload {
     pub drops_claims: bool,
     /// Headless service of a StatefulSet; may be empty.
     pub service: Text,
+    /// Whether deleting a StatefulSet deletes its PVCs.
+    pub deletes_pvcs: bool,
+    /// The ordinal of a StatefulSet's first pod.
+    pub first_ordinal: i32,
+    /// A Deployment's `maxUnavailable` as a number of pods.
+    pub max_unavailable: i32,
+    /// The last writers of `spec.replicas` and `spec.template`. Not recorded for ReplicaSets.
+    pub writers: List<FieldWriter>,
+}
+
+/// The field manager that last wrote a field, as `managedFields` has it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct FieldWriter {
+    /// `spec.replicas` or `spec.template`.
+    pub field: &'static str,
+    /// Name of the field manager.
+    pub manager: Text,
+    /// Time of the write. Writes to the scale subresource have none.
+    pub at: Moment,
 }
 
 impl Workload {
+    /// The number of pods that a rollout stops before any new one is ready.
+    pub(crate) fn stopped_first(&self) -> i32 {
+        if self.strategy == "Recreate" {
+            self.desired
+        } else if self.kind == WorkloadKind::Deployment {
+            self.max_unavailable
+        } else {
+            1
+        }
+    }
+
+    /// The ordinals of a StatefulSet's pods at a number of replicas.
+    pub(crate) fn ordinals(&self, replicas: i32) -> Range<i32> {
+        self.first_ordinal..self.first_ordinal.saturating_add(replicas)
+    }
+
     /// Whether it has the `ReplicaFailure` condition: the API server rejects its pods.
     #[must_use]
     pub fn is_refused(&self) -> bool {
@@ -129,6 +165,8 @@ pub struct Job {
     pub finished: Option<Time>,
     /// Conditions (`Complete`, `Failed`, `Suspended`).
     pub conditions: List<Condition>,
+    /// The time after which it is stopped, in seconds.
+    pub active_deadline_seconds: Option<i64>,
 }
 
 impl HasMeta for Job {
@@ -194,6 +232,8 @@ pub struct Revision {
     pub revision: i64,
     /// Template at that time, where it could be read.
     pub template: Option<Arc<PodSpec>>,
+    /// The size of the instancetype that KubeVirt has stored in it.
+    pub instancetype_size: Option<Box<VmSize>>,
 }
 
 impl HasMeta for Revision {

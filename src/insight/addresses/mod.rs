@@ -59,8 +59,7 @@ pub(crate) fn addresses_of(inventory: &Inventory, backend: &Backend) -> Vec<Foun
     }
     for ingress in inventory.ingresses.iter() {
         let rules = ingress.rules.iter();
-        let rules =
-            rules.filter(|(_, _, service, _)| leads_to_server(ingress.meta.namespace(), service));
+        let rules = rules.filter(|rule| leads_to_server(ingress.meta.namespace(), &rule.service));
         let narrowed = Ingress {
             rules: rules.cloned().collect(),
             ..Ingress::clone(ingress)

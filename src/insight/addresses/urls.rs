@@ -7,7 +7,7 @@ use std::net::IpAddr;
 
 use serde_json::Value;
 
-use crate::domain::{Custom, Ingress, Kind, Object, distinct_by, is_dns_label};
+use crate::domain::{Custom, Ingress, IngressRule, Kind, Object, distinct_by, is_dns_label};
 
 /// With this annotation, OpenShift serves an Ingress with TLS even if its spec has none.
 const TERMINATION: &str = "route.openshift.io/termination";
@@ -53,7 +53,7 @@ fn of_ingress(ingress: &Ingress) -> Vec<ServedUrl> {
                 .any(|(names, _)| names.is_empty() || names.iter().any(|name| covers(name, host)))
     };
     let mut urls = Vec::new();
-    for (host, path, ..) in &ingress.rules {
+    for IngressRule { host, path, .. } in &ingress.rules {
         let hosts: Vec<&str> = if host.is_empty() {
             // a rule without a host answers every name that leads to the controller
             let named = ingress.tls.iter().flat_map(|(names, _)| names);

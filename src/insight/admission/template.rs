@@ -64,7 +64,7 @@ pub(super) fn quantity(value: &Value) -> Option<Quantity> {
 /// Returns a pod with the fields of the inventory's spec that SCCs restrict.
 pub(crate) fn of_spec(spec: &PodSpec) -> Value {
     let mut context = security_context(&spec.security);
-    context["supplementalGroups"] = spec.supplemental_groups().into();
+    context["supplementalGroups"] = spec.supplemental_groups.as_slice().into();
     json!({"spec": {
         "serviceAccountName": spec.service_account_name(),
         "hostNetwork": spec.host_network,

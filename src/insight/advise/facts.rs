@@ -318,7 +318,7 @@ fn workload_verdict(workload: &Workload, advice: &Outcome) -> Verdict {
 fn service_verdict(inventory: &Inventory, service: &Service, advice: &Outcome) -> Verdict {
     let name = service.meta.name();
     let mut ingresses = inventory.ingresses.in_namespace(service.meta.namespace());
-    let ingress = ingresses.find(|ingress| ingress.rules.iter().any(|(_, _, to, _)| to == name));
+    let ingress = ingresses.find(|ingress| ingress.rules.iter().any(|rule| rule.service == *name));
     let routes = inventory.custom(Kind::Route.as_str());
     let route = routes.and_then(|table| {
         let mut routes = table.in_namespace(service.meta.namespace());

@@ -164,7 +164,7 @@ pub(crate) fn domain(inventory: &Inventory, profile: &Profile) -> Option<String>
             .ingresses
             .iter()
             .flat_map(|ingress| &ingress.rules);
-        hosts.find_map(|(host, ..)| Some(host.split_once('.')?.1.to_owned()))
+        hosts.find_map(|rule| Some(rule.host.split_once('.')?.1.to_owned()))
     })
 }
 

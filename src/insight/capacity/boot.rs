@@ -43,7 +43,7 @@ fn estimated_pod(inventory: &Inventory, vm: &Vm) -> Option<Pod> {
         let size = inventory.vm_size(vm)?;
         (size.vcpus, size.memory)
     };
-    let memory = vm.pod_memory().unwrap_or(guest);
+    let memory = vm.pod_memory.unwrap_or(guest);
     let [cpu, memory] = vm_requests(inventory, i64::from(vcpus), memory);
     let container = Container {
         requests: ResourceList::new(vec![("cpu".into(), cpu), ("memory".into(), memory)]),

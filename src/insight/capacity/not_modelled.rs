@@ -57,13 +57,17 @@ fn gaps(inventory: &Inventory, pod: &Pod) -> impl Iterator<Item = &'static str> 
         .iter()
         .chain(&spec.affinity.anti_required);
     let lacks_namespaces = inventory.namespaces.is_empty()
-        && terms.any(|term| term.namespace_requirements().next().is_some());
+        && terms.any(|term| {
+            term.namespace_selector
+                .as_ref()
+                .is_some_and(|requirements| !requirements.is_empty())
+        });
     let gaps = [
         (
             !matches!(&*spec.scheduler, "" | "default-scheduler"),
             "the rules of another scheduler",
         ),
-        (spec.has_resource_claims(), "devices from ResourceClaims"),
+        (spec.has_resource_claims, "devices from ResourceClaims"),
         (lacks_volume, "node affinity of PVs that are not known"),
         (
             lacks_namespaces,

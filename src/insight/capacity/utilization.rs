@@ -1,7 +1,7 @@
 //! The usage of a pod or a container, as a share of its limit and of its request.
 
 use crate::{
-    domain::{Container, ContainerState, Pod, PodUsage, Quantity, Text},
+    domain::{Container, ContainerState, Pod, PodUsage, Quantity, ResourceList},
     insight::Level,
     inventory::Inventory,
 };
@@ -43,13 +43,12 @@ impl Compute {
     }
 
     /// An amount of zero means the same as none.
-    fn among(self, amounts: &[(Text, Quantity)]) -> Option<Quantity> {
-        let found = amounts.iter().find(|(name, _)| *name == self.as_str());
-        found.map(|(_, amount)| *amount).filter(is_set)
+    fn among(self, amounts: &ResourceList) -> Option<Quantity> {
+        amounts.get(self.as_str()).filter(is_set)
     }
 
     fn limit_of(self, container: &Container) -> Option<Quantity> {
-        container.limits.get(self.as_str()).filter(is_set)
+        self.among(&container.limits)
     }
 
     /// The API server defaults a missing request to the limit.
@@ -79,12 +78,12 @@ impl Utilization {
     /// Compares a pod with the containers that run together now. Unlike the scheduler's sums, this
     /// leaves out finished init containers and the overhead, which the metrics leave out too.
     pub(crate) fn of_pod(inventory: &Inventory, pod: &Pod, resource: Compute) -> Self {
-        let pod_limit = resource.among(pod.spec.pod_limits());
+        let pod_limit = resource.among(&pod.spec.limits);
         let limits = concurrent(pod).map(|container| resource.limit_of(container));
         let sum_of_limits = limits.sum::<Option<Quantity>>().filter(is_set);
         let requests = concurrent(pod).filter_map(|container| resource.request_of(container));
         let sum_of_requests = Some(requests.sum::<Quantity>()).filter(is_set);
-        let pod_request = resource.among(pod.spec.pod_requests());
+        let pod_request = resource.among(&pod.spec.requests);
         Self {
             resource,
             used: metrics(inventory, pod).and_then(|usage| used_by_pod(pod, usage, resource)),
@@ -102,7 +101,7 @@ impl Utilization {
     ) -> Self {
         let used = metrics(inventory, pod).and_then(|usage| usage.of_container(&container.name));
         let own_limit = resource.limit_of(container);
-        let limit = own_limit.or_else(|| resource.among(pod.spec.pod_limits()));
+        let limit = own_limit.or_else(|| resource.among(&pod.spec.limits));
         Self {
             resource,
             used: used.map(|amounts| resource.pick(amounts)),

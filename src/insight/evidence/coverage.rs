@@ -81,7 +81,7 @@ pub(super) fn empty(inventory: &Inventory, related: &[Related]) -> Draft {
                 }
                 for direction in &policy.types {
                     let is_inbound = *direction == "Ingress";
-                    if !policy.rules().iter().any(|rule| rule.inbound == is_inbound) {
+                    if policy.rules_for(is_inbound).next().is_none() {
                         add(&format!("has no {direction} rule, so it allows none"));
                     }
                 }

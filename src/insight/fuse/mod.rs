@@ -85,9 +85,11 @@ impl<'a> FuseMount<'a> {
     }
 
     /// Whether a preStop hook or a trap detaches the mount, or is a script that may do so.
-    pub(crate) fn detaches_on_stop(&self, spec: &PodSpec) -> bool {
-        let hook = spec
-            .pre_stop(&self.container.name)
+    pub(crate) fn detaches_on_stop(&self) -> bool {
+        let hook = self
+            .container
+            .pre_stop
+            .as_deref()
             .unwrap_or_default()
             .join(" ");
         let is_trapped = |script: &Text| script.contains("trap ") && detaches(script);

@@ -69,7 +69,7 @@ impl Graph<'_> {
                     ingress
                         .rules
                         .iter()
-                        .map(|rule| known(Kind::Service, &rule.2)),
+                        .map(|rule| known(Kind::Service, &rule.service)),
                 );
                 found.extend(
                     ingress

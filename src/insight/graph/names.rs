@@ -20,7 +20,9 @@ impl Graph<'_> {
             group(self.inventory.objects_in(None).iter().flat_map(|object| {
                 let mut names: Vec<&Text> = match object {
                     Object::Service(service) => addresses(service).collect(),
-                    Object::Ingress(ingress) => ingress.rules.iter().map(|rule| &rule.0).collect(),
+                    Object::Ingress(ingress) => {
+                        ingress.rules.iter().map(|rule| &rule.host).collect()
+                    }
                     Object::Pod(pod) if !pod.is_finished() => vec![&pod.ip],
                     _ => Vec::new(),
                 };

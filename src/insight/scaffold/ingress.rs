@@ -96,7 +96,8 @@ impl IngressOptions {
         };
         Syntax::Subdomain.check("--host", &host)?;
         let mut ingresses = site.inventory.ingresses.iter();
-        if let Some(other) = ingresses.find(|other| other.rules.iter().any(|rule| *rule.0 == *host))
+        if let Some(other) =
+            ingresses.find(|other| other.rules.iter().any(|rule| *rule.host == *host))
         {
             notes.push(format!("Ingress {} already serves {host}.", other.meta.key));
         }

@@ -163,7 +163,7 @@ impl<'a> VmState<'a> {
 
     fn pause_refusal(&self) -> Option<&'static str> {
         match self.instance {
-            Instance::Running if self.vmi.is_some_and(Vmi::probe_forbids_pause) => {
+            Instance::Running if self.vmi.is_some_and(|vmi| vmi.probe_forbids_pause) => {
                 Some("its liveness probe would fail")
             }
             Instance::Running => None,

@@ -2,7 +2,7 @@
 
 use super::columns::{age, labels, name, namespace, object_ref, pairs};
 use crate::{
-    domain::{Ingress, NetworkPolicy, Service},
+    domain::{Ingress, IngressRule, NetworkPolicy, Service},
     insight::capacity::Level,
     tui::{
         detail::builder::Lines,
@@ -52,7 +52,7 @@ pub(super) static INGRESSES: TableSpec<Ingress> = TableSpec {
         namespace(),
         name(),
         ColumnSpec::<Ingress>::new("HOSTS", |_, ingress| {
-            let hosts: Vec<&str> = ingress.rules.iter().map(|(host, ..)| &**host).collect();
+            let hosts: Vec<&str> = ingress.rules.iter().map(|rule| &*rule.host).collect();
             Cell::text(hosts.join(" "))
         })
         .between(20, 100),
@@ -93,7 +93,7 @@ pub(super) static POLICIES: TableSpec<NetworkPolicy> = TableSpec {
         ColumnSpec::<NetworkPolicy>::new("TYPES", |_, policy| Cell::text(policy.types.join(",")))
             .between(7, 16),
         ColumnSpec::<NetworkPolicy>::number("PEERS", |_, policy| {
-            Cell::count(i64::try_from(policy.peers.len()).unwrap_or(i64::MAX))
+            Cell::count(i64::try_from(policy.peer_count()).unwrap_or(i64::MAX))
         })
         .rank(1),
         age(),
@@ -153,7 +153,14 @@ impl Lines<'_> {
     pub(super) fn ingress(&mut self, ingress: &Ingress) {
         self.head("Routing");
         self.columns(&INGRESSES, ingress);
-        for (host, path, service, port) in &ingress.rules {
+        for IngressRule {
+            host,
+            path,
+            service,
+            port,
+            ..
+        } in &ingress.rules
+        {
             let host = if host.is_empty() { "*" } else { host.as_str() };
             self.field("rule", format!("{host}{path} to {service}:{port}"));
         }
@@ -183,7 +190,7 @@ impl Lines<'_> {
             if !policy.types.iter().any(|known| **known == *kind) {
                 continue;
             }
-            let peers = policy.peers.iter().filter(|peer| peer.inbound == inbound);
+            let peers = policy.rules_for(inbound).flat_map(|rule| &rule.peers);
             let text = match peers.count() {
                 // this may mean all or none; only the manifest shows which
                 0 => "no peers listed".into(),

@@ -188,7 +188,7 @@ impl Lines<'_> {
         if let Some(condition) = vm.restart_required() {
             self.note(&*condition.message, Level::Warning);
         }
-        if let Some(failure) = vm.start_failure() {
+        if let Some(failure) = vm.start_failure {
             let count = counted(failure.count, "start");
             self.field_at("failed", format!("{count} in a row"), Level::Warning);
         }
@@ -353,15 +353,14 @@ impl Lines<'_> {
         for reason in reasons {
             self.note(reason, Level::Warning);
         }
-        if let Some(node) = vmi.evacuation_node() {
+        if let Some(node) = &vmi.evacuation_node {
             self.field_at("evicted", format!("has to leave {node}"), Level::Warning);
         }
         if let Some(state) = &vmi.migration {
-            let (summary, level) = match vmi.migration_abort() {
-                Some(abort) if abort.is_requested && state.failed => {
-                    ("cancelled".to_owned(), Level::Off)
-                }
-                _ => self.describe_migration(state),
+            let (summary, level) = if state.is_abort_requested && state.failed {
+                ("cancelled".to_owned(), Level::Off)
+            } else {
+                self.describe_migration(state)
             };
             self.field_at("latest", summary, level);
         }

@@ -119,7 +119,8 @@ fn notes(vm: &Vm, vmi: Option<&Vmi>) -> (Vec<String>, bool) {
     match migration.filter(|state| !state.completed && !state.failed) {
         Some(state) => notes.push(format!("migrating to {}", state.target)),
         None => notes.extend(
-            vmi.evacuation_node()
+            vmi.evacuation_node
+                .as_ref()
                 .map(|node| format!("has to leave {node}")),
         ),
     }

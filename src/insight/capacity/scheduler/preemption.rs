@@ -31,7 +31,7 @@ pub(super) fn choose<'a>(
     /// Like kube-scheduler, stop after this many candidate nodes.
     const MAX_CANDIDATES: usize = 100;
     let spec = &request.pod.spec;
-    if !spec.may_preempt() || spec.priority <= simulation.snapshot.lowest_priority {
+    if spec.never_preempts || spec.priority <= simulation.snapshot.lowest_priority {
         return None;
     }
     let options =

@@ -150,7 +150,7 @@ fn pinned_volumes<'a>(inventory: &'a Inventory, pod: &'a Pod) -> impl Iterator<I
 /// Returns the `nodeName` set in the pod template of a pod's controller.
 fn assigned_node(inventory: &Inventory, pod: &Pod) -> Option<Text> {
     let Some(owner) = pod.meta.controller() else {
-        return pod.spec.template_node().map(Text::from);
+        return pod.spec.template_node.clone();
     };
     let template = match inventory.object(&ObjectRef::new(
         &owner.kind,
@@ -161,7 +161,7 @@ fn assigned_node(inventory: &Inventory, pod: &Pod) -> Option<Text> {
         Object::Job(job) => job.template.clone(),
         _ => return None,
     };
-    template.template_node().map(Text::from)
+    template.template_node.clone()
 }
 
 /// Returns the running pods that affect a request.

@@ -126,11 +126,8 @@ pub(super) fn other_resources(spec: &PodSpec) -> Vec<&str> {
     let lists = spec
         .all_containers()
         .flat_map(|container| [&container.requests, &container.limits]);
-    let names = lists.chain([&spec.overhead]).flat_map(|list| list.iter());
-    let of_pod = spec.pod_requests().iter().chain(spec.pod_limits());
-    let names = names
-        .map(|(name, _)| &**name)
-        .chain(of_pod.map(|(name, _)| &**name));
+    let lists = lists.chain([&spec.overhead, &spec.requests, &spec.limits]);
+    let names = lists.flat_map(|list| list.iter()).map(|(name, _)| &**name);
     let mut names: Vec<&str> = names
         .filter(|name| !matches!(*name, "cpu" | "memory"))
         .collect();

@@ -20,7 +20,7 @@ pub(super) struct Skew<'a> {
 
 impl<'a> Skew<'a> {
     pub(super) fn lacks_domains(&self) -> bool {
-        self.counts.len() < self.rule.min_domains()
+        self.counts.len() < self.rule.min_domains.unwrap_or(1)
     }
 
     fn update_minimum(&mut self) {
@@ -69,8 +69,8 @@ impl<'s, 'a> Topology<'s, 'a> {
                     .spread
                     .iter()
                     .all(|any| node.meta.labels.has(&any.topology_key))
-                    && (!rule.honors_node_affinity() || request.selects(node))
-                    && (!rule.honors_taints() || tolerates(at))
+                    && (rule.ignores_node_affinity || request.selects(node))
+                    && (!rule.honors_taints || tolerates(at))
             };
             let domain = |at| {
                 snapshot

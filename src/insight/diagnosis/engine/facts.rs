@@ -188,7 +188,7 @@ fn workload_fact(inventory: &Inventory, object: &Object, fact: &str) -> Option<S
     match fact {
         "replicas" => Some(workload.desired.to_string()),
         "strategy" => Some(workload.strategy.to_string()),
-        "deletes_pvcs" => Some(workload.deletes_pvcs().to_string()),
+        "deletes_pvcs" => Some(workload.deletes_pvcs.to_string()),
         _ => None,
     }
 }
@@ -325,7 +325,7 @@ fn claim_facts(inventory: &Inventory, key: &Key) -> Facts {
         add("volume_type", volume_type(volume).unwrap_or_default());
         if let Backend::Csi { driver, .. } = &volume.backend {
             add("driver", driver);
-            add("mount_secret", &volume.has_mount_secret().to_string());
+            add("mount_secret", &volume.has_mount_secret.to_string());
         }
     }
     facts

@@ -36,8 +36,10 @@ pub(crate) fn service(cx: &Context<'_>, namespace: &str, host: &str) -> Option<A
         return inventory.services.get(&key).cloned();
     }
     let of_ingress = inventory.ingresses.iter().find_map(|ingress| {
-        let rule = ingress.rules.iter().find(|rule| *rule.0 == *host)?;
-        inventory.services.find(ingress.meta.namespace(), &rule.2)
+        let rule = ingress.rules.iter().find(|rule| *rule.host == *host)?;
+        inventory
+            .services
+            .find(ingress.meta.namespace(), &rule.service)
     });
     let found = of_ingress.or_else(|| {
         let mut routes = inventory.custom("Route")?.iter();

@@ -85,7 +85,7 @@ pub(crate) fn report(cx: &mut Context<'_>, job: &Job, failed: &Condition) {
             &facts,
         );
     }
-    let deadline = job.active_deadline_seconds().map(|limit| limit.to_string());
+    let deadline = job.active_deadline_seconds.map(|limit| limit.to_string());
     if let Some(seconds) = deadline.as_deref() {
         evidence.insert(1, field(&object, "spec.activeDeadlineSeconds", seconds));
         facts.push(("deadline", seconds));

@@ -125,7 +125,7 @@ fn has_just_changed(cx: &Context<'_>, workload: &Workload) -> bool {
         .into_iter()
         .flatten()
         .map(|meta| meta.deleting.time());
-    let written = workload.writers().map(|writer| writer.at);
+    let written = workload.writers.iter().map(|writer| writer.at.time());
     let mut times = deleted
         .chain(written)
         .chain([meta.created.time()])

@@ -55,7 +55,7 @@ impl<'a> Return<'a> {
         let ready = reboot::ready_since(node)?;
         let mark = before.nodes.get(&node.meta.key.name);
         let differs = |old: &str, new: &str| !old.is_empty() && !new.is_empty() && old != new;
-        let has_booted = mark.is_some_and(|mark| differs(&mark.boot_id, node.boot_id()));
+        let has_booted = mark.is_some_and(|mark| differs(&mark.boot_id, &node.boot_id));
         let was_away = match mark.and_then(|mark| mark.ready_since) {
             Some(since) => since != ready,
             None => ready > before.at && node.meta.created.time()? < before.at,

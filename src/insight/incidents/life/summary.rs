@@ -110,7 +110,7 @@ impl ClusterSummary {
             let mark = match reboot::ready_since(node) {
                 Some(since) => NodeMark {
                     ready_since: Some(since),
-                    boot_id: node.boot_id().into(),
+                    boot_id: node.boot_id.as_str().into(),
                     config: node
                         .meta
                         .annotations

@@ -151,7 +151,7 @@ fn certificate(cx: &PolicyContext<'_>, ingress: &Ingress) -> Option<Finding> {
 fn tls(cx: &PolicyContext<'_>, ingress: &Ingress) -> Option<Finding> {
     let meta = &ingress.meta;
     if ingress.tls.is_empty() {
-        let mut hosts: Vec<&str> = ingress.rules.iter().map(|(host, ..)| &**host).collect();
+        let mut hosts: Vec<&str> = ingress.rules.iter().map(|rule| &*rule.host).collect();
         hosts.retain(|host| !host.is_empty());
         hosts.dedup();
         let tls = json!([{"hosts": hosts, "secretName": format!("{}-tls", meta.key.name)}]);

@@ -291,7 +291,7 @@ fn not_detached(
     container: &Container,
 ) -> Option<Finding> {
     let mount = FuseMount::of(workload.spec, container)?;
-    if container.is_sidecar() || !mount.is_propagated() || mount.detaches_on_stop(workload.spec) {
+    if container.is_sidecar() || !mount.is_propagated() || mount.detaches_on_stop() {
         return None;
     }
     let at = workload.container_path(container_kind, container, "lifecycle.preStop");
@@ -300,7 +300,7 @@ fn not_detached(
         .in_container(container)
         .with_evidence(at, "no lazy unmount, and not a native sidecar");
     let hook = StopHook::of(workload.spec, &mount);
-    let Some(hook) = hook.filter(|_| workload.spec.pre_stop(&container.name).is_none()) else {
+    let Some(hook) = hook.filter(|_| container.pre_stop.is_none()) else {
         return Some(finding);
     };
     let entry = json!({"name": &*container.name, "lifecycle": {"preStop": hook.handler()}});

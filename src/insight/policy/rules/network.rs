@@ -3,7 +3,7 @@
 use serde_json::json;
 
 use super::super::{Finding, Severity, context::PolicyContext, patch::manifest};
-use crate::domain::{Kind, Labels, NetworkPolicy, Selector, Text};
+use crate::domain::{Kind, Labels, NetworkPolicy, Peer, Selector, Text};
 
 pub(super) fn find(cx: &PolicyContext<'_>) -> Vec<Finding> {
     let missing = cx
@@ -61,20 +61,18 @@ fn own_namespace(cx: &PolicyContext<'_>, policy: &NetworkPolicy) -> Option<Findi
     let labels = labels_of_namespace(cx, namespace);
     let is_empty =
         |selector: &Selector| selector.labels.is_empty() && selector.expressions.is_empty();
-    let wrong: Vec<&str> = policy
-        .peers
-        .iter()
-        .filter(|peer| {
-            !peer.pods.present && !is_empty(&peer.namespaces) && peer.namespaces.matches(&labels)
-        })
-        .map(|peer| {
-            if peer.inbound {
-                "ingress.from"
-            } else {
-                "egress.to"
-            }
-        })
-        .collect();
+    let is_wrong = |peer: &&Peer| {
+        !peer.pods.present && !is_empty(&peer.namespaces) && peer.namespaces.matches(&labels)
+    };
+    let mut wrong = Vec::new();
+    for rule in &policy.rules {
+        let field = if rule.inbound {
+            "ingress.from"
+        } else {
+            "egress.to"
+        };
+        wrong.extend(rule.peers.iter().filter(is_wrong).map(|_| field));
+    }
     if wrong.is_empty() {
         return None;
     }

@@ -34,7 +34,7 @@ impl VolumePolicies {
             return Ok(Self::default());
         };
         let config_map = inventory.config_maps.find(backup.meta.namespace(), name);
-        let document = config_map.and_then(|map| map.resource_policy());
+        let document = config_map.and_then(|map| map.resource_policy.as_deref());
         let Some(Ok(Value::Object(document))) = document.map(serde_json::from_str) else {
             return Err(PolicyError::Unread(name.into()));
         };

@@ -141,7 +141,7 @@ fn impact(migration: &Migration, vmi: Option<&Vmi>) -> Vec<ImpactLine> {
         node.unwrap_or("its node")
     );
     let mut lines = vec![ImpactLine::new(ImpactLevel::Plain, text)];
-    if let Some(node) = vmi.and_then(Vmi::evacuation_node) {
+    if let Some(node) = vmi.and_then(|vmi| vmi.evacuation_node.as_ref()) {
         let text = format!(
             "VM {} stays marked for evacuation from {node}, so expect another migration: `virtctl evacuate-cancel` removes the mark",
             migration.vmi
@@ -198,13 +198,11 @@ impl Cancel {
         };
         let vmi = decode_vmi(&found);
         let now = |event: &str| with_state(event, &format!("{title} {}", vmi_state(&found)));
-        let is_own = vmi.migration_uid() == Some(self.migration.target.uid.as_str());
-        let state = vmi.migration.as_ref().filter(|_| is_own);
-        let abort = vmi.migration_abort().filter(|_| is_own);
+        let state = vmi.migration_with_uid(&self.migration.target.uid);
         let has_moved = before.is_some_and(|before| {
             before.meta.uid == vmi.meta.uid && !before.node.is_empty() && before.node != vmi.node
         });
-        Ok(match (state, abort.and_then(|abort| abort.status)) {
+        Ok(match (state, state.and_then(|state| state.abort_status)) {
             (Some(state), _) if state.completed && !state.failed => {
                 Progress::Failed(now("completed before it could be cancelled"))
             }

@@ -175,7 +175,7 @@ fn of_root(plan: &mut OperationPlan, cx: &ImpactContext<'_>, root: &ObjectRef) {
             return pvc::of_volume(plan, cx, pv);
         }
         (Some(Object::Volume(_) | Object::Claim(_)), _) => return,
-        (Some(Object::Workload(workload)), _) => workload.deletes_pvcs(),
+        (Some(Object::Workload(workload)), _) => workload.deletes_pvcs,
         (None, Some(Kind::Volume)) if !inventory.is_listed(&root.kind) => {
             return of_unread(plan, "the PV was not read");
         }
@@ -334,7 +334,7 @@ fn of_workload(plan: &mut OperationPlan, cx: &ImpactContext<'_>, workload: &Work
     if cx.dependent_pvcs.is_empty() && are_pvcs_read(cx.inventory, workload.meta.namespace()) {
         plan.loss = Loss::Of("no PVC is deleted");
     }
-    if !workload.claim_templates.is_empty() && !workload.deletes_pvcs() {
+    if !workload.claim_templates.is_empty() && !workload.deletes_pvcs {
         plan.add_impact(
             ImpactLevel::Plain,
             "its retention policy keeps its PVCs (whenDeleted: Retain)",

@@ -278,9 +278,7 @@ impl<'a> Deletion<'a> {
             Kind::DataVolume => vm_of_template(),
             Kind::Claim => {
                 let sets = self.inventory.workloads(WorkloadKind::StatefulSet);
-                let mut sets = sets
-                    .in_namespace(namespace)
-                    .filter(|set| set.deletes_pvcs());
+                let mut sets = sets.in_namespace(namespace).filter(|set| set.deletes_pvcs);
                 let set = sets.find(|set| {
                     set.number_of_claim(name)
                         .is_some_and(|ordinal| set.ordinals(set.desired).contains(&ordinal))

@@ -8,7 +8,7 @@ use memchr::memmem;
 use serde::de::IgnoredAny;
 
 use crate::{
-    domain::{Extras, Pod, PodSpec},
+    domain::{Pod, PodSpec},
     sources::kube::{
         translate::{TOKEN_VOLUME, Translator},
         wire,
@@ -28,8 +28,6 @@ struct SpecPattern {
     segments: Vec<(String, VaryingName)>,
     end: String,
     spec: Arc<PodSpec>,
-    /// Spec fields that are stored with the metadata.
-    extras: Extras,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -109,12 +107,10 @@ impl SpecPattern {
             from = at + split_name(&text[at..])?.0.len();
         }
         let (end, spec) = (text[from..].to_owned(), pod.spec.clone());
-        let extras = pod.meta.annotations.extras();
         Some(Self {
             segments,
             end,
             spec,
-            extras,
         })
     }
 
@@ -132,8 +128,7 @@ impl SpecPattern {
         let wire: wire::Pod = serde_json::from_str(&without_spec).ok()?;
         // If a spec remains, the removed text was a nested field that is also named `spec`.
         let removed_pod_spec = wire.spec.is_none();
-        removed_pod_spec
-            .then(|| translator.pod_with(wire, self.spec.clone(), self.extras.clone(), node))
+        removed_pod_spec.then(|| translator.pod_with(wire, self.spec.clone(), node))
     }
 }
 

@@ -63,14 +63,14 @@ impl Translator {
     pub(crate) fn volume(&mut self, wire: wire::PersistentVolume) -> Volume {
         let spec = wire.spec.unwrap_or_default();
         let status = wire.status.unwrap_or_default();
-        let extras = self.volume_extras(&spec);
+        let source = spec.persistent_volume_source.unwrap_or_default();
         let affinity = spec
             .node_affinity
             .unwrap_or_default()
             .required
             .unwrap_or_default();
         Volume {
-            meta: self.meta_with(wire.metadata, extras),
+            meta: self.meta(wire.metadata),
             class: self.text(&spec.storage_class_name),
             capacity: spec
                 .capacity
@@ -98,7 +98,10 @@ impl Translator {
                 .iter()
                 .map(|term| self.node_term(term))
                 .collect(),
-            backend: self.backend(&spec.persistent_volume_source.unwrap_or_default()),
+            backend: self.backend(&source),
+            has_mount_secret: source.csi.is_some_and(|csi| {
+                csi.node_stage_secret_ref.is_some() || csi.node_publish_secret_ref.is_some()
+            }),
             phase: self.text(&status.phase),
             reason: self.text(&status.reason),
             message: self.message(&status.message),

@@ -1,7 +1,7 @@
 //! Translates namespaces, quotas, limit ranges, and the names of ConfigMaps and Secrets.
 
 use super::{Translator, meta::conditions, wire};
-use crate::domain::{ConfigMapExtras, ConfigObject, LimitItem, LimitRange, Namespace, Quota};
+use crate::domain::{CollectList, ConfigObject, LimitItem, LimitRange, Namespace, Quota};
 
 impl Translator {
     pub(crate) fn namespace(&mut self, wire: wire::Namespace) -> Namespace {
@@ -62,14 +62,13 @@ impl Translator {
             .keys()
             .chain(wire.binary_data.keys())
             .chain(wire.string_data.keys());
-        let keys = keys.map(|key| self.strings.text(key)).collect();
+        let keys = keys.map(|key| self.strings.text(key)).collect_list();
         let policy = wire.data.values().find_map(|value| value.0.as_deref());
-        let resource_policy = policy.map(|policy| self.text(policy));
-        let extras = self.extras(ConfigMapExtras { resource_policy });
         ConfigObject {
             keys: Some(keys),
             kind: self.text(&wire.kind),
-            meta: self.meta_with(wire.metadata, extras),
+            meta: self.meta(wire.metadata),
+            resource_policy: policy.map(|policy| self.text(policy)),
         }
     }
 }

@@ -3,7 +3,7 @@
 use serde::{Deserialize, de::IgnoredAny};
 
 use super::{Translator, timestamp, wire};
-use crate::domain::{FieldWrite, Meta, Time, WorkloadExtras};
+use crate::domain::{CollectList, FieldWriter, List, Time};
 
 #[derive(Deserialize)]
 struct Fields {
@@ -20,12 +20,7 @@ struct SpecFields {
 }
 
 impl Translator {
-    pub(super) fn managed_meta(
-        &mut self,
-        wire: Option<wire::ManagedMeta>,
-        fields: WorkloadExtras,
-    ) -> Meta {
-        let wire = wire.unwrap_or_default();
+    pub(super) fn field_writers(&mut self, wire: &wire::ManagedMeta) -> List<FieldWriter> {
         let entries = wire.managed_fields.iter();
         let owners: Vec<_> = entries
             .filter(|entry| entry.subresource != "status")
@@ -34,23 +29,19 @@ impl Translator {
                 Some((entry, fields.spec))
             })
             .collect();
-        let mut last = |owns: fn(&SpecFields) -> bool| {
+        let mut last = |field, owns: fn(&SpecFields) -> bool| {
             let owners = owners.iter().filter(|(_, fields)| owns(fields));
             // A write to the scale subresource has no timestamp, and takes the field from all
             // previous managers.
             let last = owners.max_by_key(|(entry, _)| timestamp(entry.time).unwrap_or(Time::MAX));
-            last.map(|(entry, _)| FieldWrite {
+            last.map(|(entry, _)| FieldWriter {
+                field,
                 manager: self.text(&entry.manager),
                 at: timestamp(entry.time).into(),
             })
         };
-        let fields = WorkloadExtras {
-            replicas_write: last(|fields| fields.replicas.is_some()),
-            template_write: last(|fields| fields.template.is_some()),
-            ..fields
-        };
-        let extras = self.extras(fields);
-        let meta = self.meta_with(Some(wire.meta), extras);
-        self.share_uid(meta)
+        let replicas = last("spec.replicas", |fields| fields.replicas.is_some());
+        let template = last("spec.template", |fields| fields.template.is_some());
+        replicas.into_iter().chain(template).collect_list()
     }
 }

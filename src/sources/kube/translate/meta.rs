@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use super::{Translator, intern, timestamp, wire};
 use crate::domain::{
-    CollectList, Condition, ConditionData, ConditionStatus, Extras, Key, Labels, Meta, Owner,
-    Requirement, Selector, Shared, Text,
+    CollectList, Condition, ConditionData, ConditionStatus, Key, Labels, Meta, Owner, Requirement,
+    Selector, Shared, Text,
 };
 
 /// Annotations longer than this are dropped: they are not meant for people to read.
@@ -22,11 +22,6 @@ const IGNORED_ANNOTATIONS: [&str; 6] = [
 
 impl Translator {
     pub(crate) fn meta(&mut self, wire: Option<wire::ObjectMeta>) -> Meta {
-        self.meta_with(wire, Extras::default())
-    }
-
-    /// Translates metadata that carries the object's extra fields.
-    pub(crate) fn meta_with(&mut self, wire: Option<wire::ObjectMeta>, extras: Extras) -> Meta {
         let wire = wire.unwrap_or_default();
         Meta {
             key: Key {
@@ -41,12 +36,12 @@ impl Translator {
             deleting: timestamp(wire.deletion_timestamp).into(),
             finalizers: self.texts(&wire.finalizers),
             labels: self.pairs(&wire.labels),
-            annotations: self.annotations(&wire.annotations, extras),
+            annotations: self.annotations(&wire.annotations),
             owners: self.owners(&wire.owner_references),
         }
     }
 
-    fn annotations(&mut self, map: &BTreeMap<String, String>, extras: Extras) -> Labels {
+    fn annotations(&mut self, map: &BTreeMap<String, String>) -> Labels {
         let kept = map
             .iter()
             .filter(|(key, value)| {
@@ -54,11 +49,12 @@ impl Translator {
             })
             .map(|(key, value)| (self.strings.text(key), self.strings.text(value)))
             .collect();
-        self.shared_pairs(kept, extras)
+        self.shared_pairs(kept)
     }
 
-    /// Shares an object's UID with the owner references to it.
-    pub(super) fn share_uid(&mut self, meta: Meta) -> Meta {
+    /// Translates the metadata of a controller, whose UID is shared with the owner references to it.
+    pub(super) fn controller_meta(&mut self, wire: Option<wire::ObjectMeta>) -> Meta {
+        let meta = self.meta(wire);
         Meta {
             uid: self.text(&meta.uid),
             ..meta

@@ -4,7 +4,6 @@
 mod claim;
 mod cluster;
 mod event;
-mod extra;
 mod managers;
 mod meta;
 mod network;
@@ -13,7 +12,6 @@ mod pod;
 mod podspec;
 mod podvolume;
 mod replica;
-mod scheduling;
 mod storage;
 mod workload;
 
@@ -30,8 +28,8 @@ pub(crate) use podspec::TOKEN_VOLUME;
 use super::wire;
 use crate::{
     domain::{
-        self, CollectList, ConditionData, Container, Extras, Interner, Labels, List, Owner,
-        PodSpec, ResourceList, Shared, Text, Which,
+        self, CollectList, ConditionData, Container, Interner, Labels, List, Owner, PodSpec,
+        ResourceList, Shared, Text, Which,
     },
     mask::Masked,
 };
@@ -48,7 +46,6 @@ pub(crate) struct Translator {
     templates: HashSet<Arc<PodSpec>>,
     containers: HashSet<Arc<Container>>,
     labels: HashSet<Labels>,
-    extras: HashSet<Extras>,
     amounts: HashSet<ResourceList>,
     owners: HashSet<Shared<Owner>>,
     conditions: HashSet<Arc<ConditionData>>,
@@ -82,20 +79,16 @@ impl Translator {
     }
 
     pub(crate) fn pairs(&mut self, map: &BTreeMap<String, String>) -> Labels {
-        self.pairs_with(map, Extras::default())
-    }
-
-    fn pairs_with(&mut self, map: &BTreeMap<String, String>, extras: Extras) -> Labels {
         let pairs = map
             .iter()
             .map(|(key, value)| (self.strings.text(key), self.strings.text(value)))
             .collect();
-        self.shared_pairs(pairs, extras)
+        self.shared_pairs(pairs)
     }
 
     /// Interns key-value pairs. All pods of one template have the same ones.
-    fn shared_pairs(&mut self, pairs: Vec<(Text, Text)>, extras: Extras) -> Labels {
-        let labels = Labels::with_extras(pairs, extras);
+    fn shared_pairs(&mut self, pairs: Vec<(Text, Text)>) -> Labels {
+        let labels = Labels::new(pairs);
         self.labels
             .get_or_insert_with(&labels, Clone::clone)
             .clone()
@@ -108,11 +101,6 @@ impl Translator {
                 .collect(),
         );
         self.amounts.get_or_insert_with(&list, Clone::clone).clone()
-    }
-
-    /// Interns a pod template.
-    pub(crate) fn template(&mut self, spec: PodSpec) -> Arc<PodSpec> {
-        intern(&mut self.templates, spec)
     }
 
     /// Interns a container. A template and its pods usually have equal containers, even though the
@@ -135,7 +123,6 @@ impl Translator {
             + self.messages.len()
             + self.templates.len()
             + self.labels.len()
-            + self.extras.len()
             + self.owners.len()
             + self.conditions.len()
     }
@@ -147,7 +134,6 @@ impl Translator {
         self.containers
             .retain(|container| Arc::strong_count(container) > 1);
         self.labels.clear();
-        self.extras.clear();
         self.amounts.clear();
         self.owners.clear();
         self.conditions.retain(|data| Arc::strong_count(data) > 1);
@@ -189,18 +175,4 @@ pub(crate) fn timestamp(time: Option<wire::Time>) -> Option<domain::Time> {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn names_that_are_no_longer_used_do_not_pile_up() {
-        let mut translator = Translator::default();
-        let kept = translator.text("kept");
-        for number in 0..20_000 {
-            translator.text(&format!("job-{number}"));
-            translator.sweep_if_grown();
-            assert!(translator.size() <= MIN_GROWTH + 2);
-        }
-        assert!(Text::ptr_eq(&kept, &translator.text("kept")));
-    }
-}
+mod tests;

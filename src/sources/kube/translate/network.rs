@@ -2,8 +2,8 @@
 
 use super::{Translator, wire};
 use crate::domain::{
-    CollectList, EndpointSlice, Ingress, IngressExtras, List, NetworkPolicy, Peer, Service,
-    ServicePort, Text,
+    CollectList, EndpointSlice, Ingress, IngressRule, List, NetworkPolicy, Peer, PolicyPort,
+    PolicyRule, PortRange, Service, ServicePort, Text,
 };
 
 impl Translator {
@@ -14,9 +14,8 @@ impl Translator {
             .unwrap_or_default()
             .load_balancer
             .unwrap_or_default();
-        let extras = self.service_extras(&spec);
         Service {
-            meta: self.meta_with(wire.metadata, extras),
+            meta: self.meta(wire.metadata),
             kind: self.text(if spec.kind.is_empty() {
                 "ClusterIP"
             } else {
@@ -51,6 +50,8 @@ impl Translator {
                 .map(|ingress| self.address(&ingress.ip, &ingress.hostname))
                 .collect_list(),
             external_name: self.text(&spec.external_name),
+            has_local_traffic_policy: spec.external_traffic_policy == "Local",
+            requested_address: self.strings.some(&spec.load_balancer_ip),
         }
     }
 
@@ -65,7 +66,7 @@ impl Translator {
             .unwrap_or_default()
             .load_balancer
             .unwrap_or_default();
-        let (mut rules, mut fields) = (Vec::new(), IngressExtras::default());
+        let mut rules = Vec::new();
         for rule in &spec.rules {
             let http = rule
                 .ingress_rule_value
@@ -77,19 +78,22 @@ impl Translator {
                     .as_ref()
                     .and_then(|backend| backend.service.clone())
                     .unwrap_or_default();
-                if path.path_type == "Exact" {
-                    fields.exact_rules.push(rules.len());
-                }
-                rules.push(self.ingress_rule(&rule.host, &path.path, service));
+                rules.push(IngressRule {
+                    host: self.text(&rule.host),
+                    path: self.text(&path.path),
+                    is_exact: path.path_type == "Exact",
+                    ..self.rule_to(service)
+                });
             }
         }
         if let Some(service) = spec.default_backend.and_then(|backend| backend.service) {
-            rules.push(self.ingress_rule("", "", service));
-            fields.has_default_backend = true;
+            rules.push(IngressRule {
+                is_default_backend: true,
+                ..self.rule_to(service)
+            });
         }
-        let extras = self.extras(fields);
         Ingress {
-            meta: self.meta_with(wire.metadata, extras),
+            meta: self.meta(wire.metadata),
             class: self.text(&spec.ingress_class_name),
             rules,
             tls: spec
@@ -105,54 +109,70 @@ impl Translator {
         }
     }
 
-    fn ingress_rule(
-        &mut self,
-        host: &str,
-        path: &str,
-        service: wire::IngressServiceBackend,
-    ) -> (Text, Text, Text, Text) {
+    fn rule_to(&mut self, service: wire::IngressServiceBackend) -> IngressRule {
         let port = service.port.unwrap_or_default();
         let port = if port.name.is_empty() {
             port.number.to_string()
         } else {
             port.name
         };
-        (
-            self.text(host),
-            self.text(path),
-            self.text(&service.name),
-            self.text(&port),
-        )
+        IngressRule {
+            service: self.text(&service.name),
+            port: self.text(&port),
+            ..IngressRule::default()
+        }
     }
 
     pub(crate) fn network_policy(&mut self, wire: wire::NetworkPolicy) -> NetworkPolicy {
         let spec = wire.spec.unwrap_or_default();
-        let inbound = spec
-            .ingress
-            .iter()
-            .flat_map(|rule| &rule.from)
-            .map(|peer| (true, peer));
-        let outbound = spec
-            .egress
-            .iter()
-            .flat_map(|rule| &rule.to)
-            .map(|peer| (false, peer));
-        let peers = inbound
-            .chain(outbound)
-            .map(|(inbound, peer)| self.peer(inbound, peer))
-            .collect();
-        let extras = self.policy_extras(&spec);
+        let mut rules = Vec::new();
+        for rule in &spec.ingress {
+            rules.push(self.policy_rule(true, &rule.from, &rule.ports));
+        }
+        for rule in &spec.egress {
+            rules.push(self.policy_rule(false, &rule.to, &rule.ports));
+        }
         NetworkPolicy {
-            meta: self.meta_with(wire.metadata, extras),
+            meta: self.meta(wire.metadata),
             pods: self.selector(spec.pod_selector.as_ref()),
             types: self.texts(&spec.policy_types),
-            peers,
+            rules,
         }
     }
 
-    fn peer(&mut self, inbound: bool, wire: &wire::NetworkPolicyPeer) -> Peer {
-        Peer {
+    fn policy_rule(
+        &mut self,
+        inbound: bool,
+        peers: &[wire::NetworkPolicyPeer],
+        ports: &[wire::NetworkPolicyPort],
+    ) -> PolicyRule {
+        PolicyRule {
             inbound,
+            peers: peers.iter().map(|peer| self.peer(peer)).collect_list(),
+            ports: ports
+                .iter()
+                .map(|port| self.policy_port(port))
+                .collect_list(),
+        }
+    }
+
+    fn policy_port(&mut self, wire: &wire::NetworkPolicyPort) -> PolicyPort {
+        let port = wire.port.as_ref().map(wire::IntOrString::as_text);
+        let port = port.unwrap_or_default();
+        let ports = match port.parse() {
+            Ok(first) => PortRange::Numbers(first..=wire.end_port.unwrap_or(first)),
+            Err(_) if port.is_empty() => PortRange::All,
+            Err(_) => PortRange::Named(self.text(&port)),
+        };
+        let protocol = self.text(match wire.protocol.as_str() {
+            "" => "TCP",
+            other => other,
+        });
+        PolicyPort { protocol, ports }
+    }
+
+    fn peer(&mut self, wire: &wire::NetworkPolicyPeer) -> Peer {
+        Peer {
             pods: self.selector(wire.pod_selector.as_ref()),
             namespaces: self.selector(wire.namespace_selector.as_ref()),
             cidr: self.text(wire.ip_block.as_ref().map_or("", |block| &block.cidr)),
@@ -177,10 +197,14 @@ impl Translator {
                 endpoints.push((self.text(address), ready, self.text(pod)));
             }
         }
-        let extras = self.slice_extras(&wire.ports);
         EndpointSlice {
-            meta: self.meta_with(wire.metadata, extras),
+            meta: self.meta(wire.metadata),
             endpoints,
+            port_names: wire
+                .ports
+                .iter()
+                .map(|port| self.text(port.name.as_deref().unwrap_or_default()))
+                .collect_list(),
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Translates nodes.
 
 use super::{Translator, meta::conditions, timestamp, wire};
-use crate::domain::{Node, NodeExtras, Taint};
+use crate::domain::{Node, Taint};
 
 impl Translator {
     pub(crate) fn node(&mut self, wire: wire::Node) -> Node {
@@ -12,10 +12,8 @@ impl Translator {
             .addresses
             .iter()
             .find(|address| address.kind == "InternalIP");
-        let boot_id = self.text(&info.boot_id);
-        let extras = self.extras(NodeExtras { boot_id });
         Node {
-            meta: self.meta_with(wire.metadata, extras),
+            meta: self.meta(wire.metadata),
             allocatable: self.resources(&status.allocatable),
             capacity: self.resources(&status.capacity),
             heartbeat: status
@@ -42,6 +40,7 @@ impl Translator {
             architecture: self.text(&info.architecture),
             runtime: self.text(&info.container_runtime_version),
             machine_id: self.text(&info.machine_id),
+            boot_id: self.text(&info.boot_id),
         }
     }
 }

@@ -4,36 +4,22 @@ use std::sync::Arc;
 
 use super::{Translator, intern, meta::conditions, timestamp, wire};
 use crate::domain::{
-    CollectList, ContainerState, ContainerStatus, Extras, Pod, PodSpec, Terminated, Which,
+    CollectList, ContainerState, ContainerStatus, Pod, PodSpec, Terminated, Which,
 };
 
 impl Translator {
     pub(crate) fn pod(&mut self, mut wire: wire::Pod) -> Pod {
         let mut spec = wire.spec.take().unwrap_or_default();
         let node = std::mem::take(&mut spec.node_name);
-        let (spec, extras) = self.shared_pod_spec(spec);
-        self.pod_with(wire, spec, extras, &node)
-    }
-
-    /// Translates and interns a pod's spec. Also returns the fields that are stored with the
-    /// metadata.
-    pub(super) fn shared_pod_spec(&mut self, wire: wire::PodSpec) -> (Arc<PodSpec>, Extras) {
-        let extras = self.pod_extras(&wire);
-        let spec = self.pod_spec(wire);
-        (self.template(spec), extras)
+        let spec = self.pod_spec(spec);
+        self.pod_with(wire, spec, &node)
     }
 
     /// Translates a pod whose spec is already translated. `node` is empty for an unscheduled pod.
-    pub(crate) fn pod_with(
-        &mut self,
-        wire: wire::Pod,
-        spec: Arc<PodSpec>,
-        extras: Extras,
-        node: &str,
-    ) -> Pod {
+    pub(crate) fn pod_with(&mut self, wire: wire::Pod, spec: Arc<PodSpec>, node: &str) -> Pod {
         let status = wire.status.unwrap_or_default();
         Pod {
-            meta: self.meta_with(wire.metadata, extras),
+            meta: self.meta(wire.metadata),
             spec,
             node: self.strings.some(node),
             phase: self.text(&status.phase),

@@ -2,18 +2,22 @@
 
 use std::sync::Arc;
 
-use super::{Translator, wire};
+use super::{Translator, intern, wire};
 use crate::domain::{
-    CollectList, Container, EnvFrom, EnvValue, EnvVar, HealthProbe, List, Mount, PodSpec, Port,
-    ProbeAction, Security, Text,
+    CollectList, Container, DnsPolicy, EnvFrom, EnvValue, EnvVar, HealthProbe, List, Mount,
+    PodSpec, Port, ProbeAction, Security, Text,
 };
 
 /// Name prefix of the token volume that the API server adds to every pod with a random suffix.
 pub(crate) const TOKEN_VOLUME: &str = "kube-api-access-";
 
 impl Translator {
-    pub(crate) fn pod_spec(&mut self, wire: wire::PodSpec) -> PodSpec {
-        PodSpec {
+    /// Translates and interns the spec of a pod or a template.
+    pub(super) fn pod_spec(&mut self, wire: wire::PodSpec) -> Arc<PodSpec> {
+        let resources = wire.resources.unwrap_or_default();
+        let security = wire.security_context.unwrap_or_default();
+        let aliases = wire.host_aliases.iter().flat_map(|alias| &alias.hostnames);
+        let spec = PodSpec {
             containers: wire
                 .containers
                 .iter()
@@ -30,7 +34,7 @@ impl Translator {
                 .filter(|volume| !volume.name.starts_with(TOKEN_VOLUME))
                 .map(|volume| self.volume_of_pod(volume))
                 .collect_list(),
-            node_selector: self.node_selector(&wire),
+            node_selector: self.pairs(&wire.node_selector),
             affinity: wire
                 .affinity
                 .as_ref()
@@ -54,11 +58,8 @@ impl Translator {
             host_network: wire.host_network,
             host_pid: wire.host_pid,
             host_ipc: wire.host_ipc,
-            security: wire
-                .security_context
-                .as_ref()
-                .map(|context| self.pod_security(context))
-                .unwrap_or_default(),
+            security: self.pod_security(&security),
+            supplemental_groups: security.supplemental_groups.into_iter().collect_list(),
             pull_secrets: wire
                 .image_pull_secrets
                 .iter()
@@ -72,7 +73,18 @@ impl Translator {
             overhead: self.resources(&wire.overhead),
             runtime_class: self.text(&wire.runtime_class_name),
             grace_seconds: wire.termination_grace_period_seconds,
-        }
+            requests: self.resources(&resources.requests),
+            limits: self.resources(&resources.limits),
+            never_preempts: wire.preemption_policy == "Never",
+            has_resource_claims: !wire.resource_claims.is_empty(),
+            // The caller has taken `nodeName` out of a pod's spec.
+            template_node: self.strings.some(&wire.node_name),
+            dns_policy: DnsPolicy::parse(&wire.dns_policy),
+            nameservers: self.texts(&wire.dns_config.unwrap_or_default().nameservers),
+            host_aliases: aliases.map(|alias| self.text(alias)).collect_list(),
+            disables_service_links: wire.enable_service_links == Some(false),
+        };
+        intern(&mut self.templates, spec)
     }
 
     fn container(&mut self, wire: &wire::Container) -> Arc<Container> {
@@ -117,6 +129,7 @@ impl Translator {
                 .unwrap_or_default(),
             restart_policy: self.text(&wire.restart_policy),
             post_start: self.post_start(wire.lifecycle.as_ref()),
+            pre_stop: self.pre_stop(wire.lifecycle.as_ref()),
             working_dir: self.text(&wire.working_dir),
         };
         self.shared_container(container)
@@ -132,17 +145,9 @@ impl Translator {
         }
     }
 
-    pub(super) fn pre_stop_hooks(&mut self, spec: &wire::PodSpec) -> List<(Text, List<Text>)> {
-        let containers = spec.init_containers.iter().chain(&spec.containers);
-        let hooks = containers.filter_map(|container| {
-            let hook = container.lifecycle.as_ref()?.pre_stop.as_ref()?;
-            let command = hook
-                .exec
-                .as_ref()
-                .map_or_else(List::new, |exec| self.texts(&exec.command));
-            Some((self.text(&container.name), command))
-        });
-        hooks.collect_list()
+    fn pre_stop(&mut self, wire: Option<&wire::Lifecycle>) -> Option<List<Text>> {
+        let exec = wire?.pre_stop.as_ref()?.exec.as_ref();
+        Some(exec.map_or_else(List::new, |exec| self.texts(&exec.command)))
     }
 
     fn env(&mut self, wire: &wire::EnvVar) -> EnvVar {

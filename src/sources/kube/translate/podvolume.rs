@@ -2,8 +2,8 @@
 
 use super::{Translator, wire};
 use crate::domain::{
-    Affinity, List, NodeTerm, PodTerm, PodVolume, ProjectedSource, RefVolume, Spread, Toleration,
-    VolumeSource,
+    Affinity, CollectList, List, NodeTerm, PodTerm, PodVolume, ProjectedSource, RefVolume,
+    Requirement, Spread, Toleration, VolumeSource,
 };
 
 impl Translator {
@@ -176,10 +176,27 @@ impl Translator {
 
     fn pod_term(&mut self, wire: &wire::PodAffinityTerm) -> PodTerm {
         PodTerm {
-            selector: self.term_selector(wire),
+            selector: self.selector(wire.label_selector.as_ref()),
             topology_key: self.text(&wire.topology_key),
             namespaces: self.texts(&wire.namespaces),
+            namespace_selector: wire
+                .namespace_selector
+                .as_ref()
+                .map(|selector| self.all_requirements(selector)),
+            match_label_keys: self.texts(&wire.match_label_keys),
+            mismatch_label_keys: self.texts(&wire.mismatch_label_keys),
         }
+    }
+
+    /// Returns the `matchLabels` and `matchExpressions` of a selector as one list.
+    fn all_requirements(&mut self, selector: &wire::LabelSelector) -> List<Requirement> {
+        let labels = selector.match_labels.iter();
+        let labels = labels.map(|(key, value)| (key, "In", std::slice::from_ref(value)));
+        let expressions = selector.match_expressions.iter();
+        let expressions = expressions.map(|rule| (&rule.key, &*rule.operator, &*rule.values));
+        let all = labels.chain(expressions);
+        all.map(|(key, operator, values)| self.requirement(key, operator, values))
+            .collect_list()
     }
 
     pub(crate) fn toleration(&mut self, wire: &wire::Toleration) -> Toleration {
@@ -197,7 +214,11 @@ impl Translator {
             max_skew: wire.max_skew,
             topology_key: self.text(&wire.topology_key),
             when: self.text(&wire.when_unsatisfiable),
-            selector: self.spread_selector(wire),
+            selector: self.selector(wire.label_selector.as_ref()),
+            match_label_keys: self.texts(&wire.match_label_keys),
+            min_domains: wire.min_domains.and_then(|count| count.try_into().ok()),
+            ignores_node_affinity: wire.node_affinity_policy == "Ignore",
+            honors_taints: wire.node_taints_policy == "Honor",
         }
     }
 }

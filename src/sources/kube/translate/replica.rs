@@ -10,7 +10,7 @@ use prost::{
 };
 
 use super::{TOKEN_VOLUME, Translator, wire};
-use crate::domain::{Extras, Pod, PodSpec};
+use crate::domain::{Pod, PodSpec};
 
 /// Field number of `nodeName` in a pod spec.
 const NODE_NAME: u32 = 10;
@@ -33,7 +33,7 @@ struct PodParts {
 
 /// The specs that were decoded, by the hash of their protobuf without what differs between replicas.
 /// The map's own hasher computes it, whose random key keeps anyone from making two specs collide.
-pub(super) type DecodedSpecs = HashMap<u64, (Arc<PodSpec>, Extras)>;
+pub(super) type DecodedSpecs = HashMap<u64, Arc<PodSpec>>;
 
 impl Translator {
     pub(crate) fn protobuf_pod(&mut self, body: &[u8]) -> Result<Pod, DecodeError> {
@@ -45,10 +45,10 @@ impl Translator {
         let node = take_node_name(&mut encoded)?;
         blank_token_suffixes(&mut encoded);
         let hash = self.specs.hasher().hash_one(&encoded);
-        let (spec, extras) = match self.specs.get(&hash) {
+        let spec = match self.specs.get(&hash) {
             Some(known) => known.clone(),
             None => {
-                let decoded = self.shared_pod_spec(wire::PodSpec::decode(&*encoded)?);
+                let decoded = self.pod_spec(wire::PodSpec::decode(&*encoded)?);
                 self.specs.insert(hash, decoded.clone());
                 decoded
             }
@@ -58,7 +58,7 @@ impl Translator {
             spec: None,
             status,
         };
-        Ok(self.pod_with(rest, spec, extras, &node))
+        Ok(self.pod_with(rest, spec, &node))
     }
 }
 

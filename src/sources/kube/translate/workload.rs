@@ -4,8 +4,7 @@ use std::sync::Arc;
 
 use super::{Translator, meta::conditions, timestamp, wire};
 use crate::domain::{
-    CronJob, DisruptionBudget, Job, JobExtras, Labels, PodSpec, Revision, RevisionExtras, VmSize,
-    Workload, WorkloadExtras, WorkloadKind,
+    CronJob, DisruptionBudget, Job, Labels, PodSpec, Revision, VmSize, Workload, WorkloadKind,
 };
 
 /// The annotation in which a Deployment and its ReplicaSets carry their revision.
@@ -18,9 +17,8 @@ impl Translator {
     ) -> (Arc<PodSpec>, Labels, Labels) {
         let wire = wire.unwrap_or_default();
         let meta = wire.metadata.unwrap_or_default();
-        let spec = self.pod_spec(wire.spec.unwrap_or_default());
         (
-            self.template(spec),
+            self.pod_spec(wire.spec.unwrap_or_default()),
             self.pairs(&meta.labels),
             self.pairs(&meta.annotations),
         )
@@ -30,11 +28,9 @@ impl Translator {
         let spec = wire.spec.unwrap_or_default();
         let status = wire.status.unwrap_or_default();
         let (template, template_labels, template_annotations) = self.pod_template(spec.template);
-        let extras = WorkloadExtras {
-            max_unavailable: max_unavailable(spec.strategy.as_ref(), spec.replicas.unwrap_or(1)),
-            ..WorkloadExtras::default()
-        };
-        let meta = self.managed_meta(wire.metadata, extras);
+        let metadata = wire.metadata.unwrap_or_default();
+        let writers = self.field_writers(&metadata);
+        let meta = self.controller_meta(Some(metadata.meta));
         Workload {
             kind: WorkloadKind::Deployment,
             desired: spec.replicas.unwrap_or(1),
@@ -49,6 +45,8 @@ impl Translator {
             template_annotations,
             strategy: self.text(spec.strategy.as_ref().map_or("", |strategy| &strategy.kind)),
             paused: spec.paused,
+            max_unavailable: max_unavailable(spec.strategy.as_ref(), spec.replicas.unwrap_or(1)),
+            writers,
             conditions: conditions!(self, status.conditions),
             revision: meta.annotations.get(REVISION).cloned().unwrap_or_default(),
             meta,
@@ -60,8 +58,7 @@ impl Translator {
         let spec = wire.spec.unwrap_or_default();
         let status = wire.status.unwrap_or_default();
         let (template, template_labels, template_annotations) = self.pod_template(spec.template);
-        let meta = self.meta(wire.metadata);
-        let meta = self.share_uid(meta);
+        let meta = self.controller_meta(wire.metadata);
         Workload {
             kind: WorkloadKind::ReplicaSet,
             desired: spec.replicas.unwrap_or(1),
@@ -84,12 +81,8 @@ impl Translator {
     pub(crate) fn stateful_set(&mut self, wire: wire::StatefulSet) -> Workload {
         let spec = wire.spec.unwrap_or_default();
         let status = wire.status.unwrap_or_default();
-        let retention = spec.claim_retention.as_ref();
-        let extras = WorkloadExtras {
-            deletes_pvcs: retention.is_some_and(|policy| policy.when_deleted == "Delete"),
-            first_ordinal: spec.ordinals.as_ref().map_or(0, |ordinals| ordinals.start),
-            ..WorkloadExtras::default()
-        };
+        let metadata = wire.metadata.unwrap_or_default();
+        let retention = spec.claim_retention.unwrap_or_default();
         let (template, template_labels, template_annotations) = self.pod_template(spec.template);
         let claim_templates = spec
             .volume_claim_templates
@@ -101,7 +94,8 @@ impl Translator {
             })
             .collect();
         Workload {
-            meta: self.managed_meta(wire.metadata, extras),
+            writers: self.field_writers(&metadata),
+            meta: self.controller_meta(Some(metadata.meta)),
             kind: WorkloadKind::StatefulSet,
             desired: spec.replicas.unwrap_or(1),
             current: status.replicas,
@@ -121,9 +115,9 @@ impl Translator {
             conditions: conditions!(self, status.conditions),
             revision: self.text(&status.update_revision),
             claim_templates,
-            drops_claims: spec
-                .claim_retention
-                .is_some_and(|policy| policy.when_scaled == "Delete"),
+            drops_claims: retention.when_scaled == "Delete",
+            deletes_pvcs: retention.when_deleted == "Delete",
+            first_ordinal: spec.ordinals.map_or(0, |ordinals| ordinals.start),
             service: self.text(&spec.service_name),
             ..Workload::default()
         }
@@ -133,8 +127,10 @@ impl Translator {
         let spec = wire.spec.unwrap_or_default();
         let status = wire.status.unwrap_or_default();
         let (template, template_labels, template_annotations) = self.pod_template(spec.template);
+        let metadata = wire.metadata.unwrap_or_default();
         Workload {
-            meta: self.managed_meta(wire.metadata, WorkloadExtras::default()),
+            writers: self.field_writers(&metadata),
+            meta: self.controller_meta(Some(metadata.meta)),
             kind: WorkloadKind::DaemonSet,
             desired: status.desired_number_scheduled,
             current: status.current_number_scheduled,
@@ -168,29 +164,25 @@ impl Translator {
             let template = serde_json::from_str(&template.to_string()).ok()?;
             Some(self.pod_template(Some(template)).0)
         });
-        // KubeVirt stores a whole instancetype
-        let instancetype_size = VmSize::of_instancetype(&data).map(Box::new);
-        let extras = self.extras(RevisionExtras { instancetype_size });
         Revision {
-            meta: self.meta_with(wire.metadata, extras),
+            meta: self.meta(wire.metadata),
             revision: wire.revision,
             template,
+            instancetype_size: VmSize::of_instancetype(&data).map(Box::new),
         }
     }
 
     pub(crate) fn job(&mut self, wire: wire::Job) -> Job {
         let spec = wire.spec.unwrap_or_default();
         let status = wire.status.unwrap_or_default();
-        let extras = self.extras(JobExtras {
-            active_deadline_seconds: spec.active_deadline_seconds,
-        });
         Job {
-            meta: self.meta_with(wire.metadata, extras),
+            meta: self.meta(wire.metadata),
             template: self.pod_template(spec.template).0,
             selector: self.selector(spec.selector.as_ref()),
             completions: spec.completions.unwrap_or(1),
             parallelism: spec.parallelism.unwrap_or(1),
             backoff_limit: spec.backoff_limit.unwrap_or(6),
+            active_deadline_seconds: spec.active_deadline_seconds,
             suspended: spec.suspend,
             active: status.active,
             succeeded: status.succeeded,

@@ -108,8 +108,8 @@ fn addresses(settings: &Settings<'_>, error: &ErrorText) -> Vec<Evidence> {
 }
 
 fn egress(policy: &NetworkPolicy) -> Evidence {
-    let rules = policy.rules().iter().filter(|rule| !rule.inbound).count();
-    let peers = policy.peers.iter().filter(|peer| !peer.inbound);
+    let rules = policy.rules_for(false).count();
+    let peers = policy.rules_for(false).flat_map(|rule| &rule.peers);
     let blocks: Vec<&str> = peers
         .map(|peer| &*peer.cidr)
         .filter(|block| !block.is_empty())

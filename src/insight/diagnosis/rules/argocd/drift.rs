@@ -232,17 +232,20 @@ pub(crate) fn last_writer(
     let is_recent = |at| !cx.is_older_than(at, RECENT);
     // On a tie the first wins: the manager that scales may also own parts of the template from
     // earlier.
-    let newest = |writer: &FieldWriter<'_>| std::cmp::Reverse(writer.at);
+    let newest = |writer: &&FieldWriter| std::cmp::Reverse(writer.at);
     let writer = workload
-        .writers()
+        .writers
+        .iter()
         .filter(|writer| only.is_none_or(|only| only == writer.field))
-        .filter(|writer| !ARGO_CD.contains(&writer.manager) && writer.at.is_none_or(is_recent))
+        .filter(|writer| {
+            !ARGO_CD.contains(&writer.manager.as_str()) && writer.at.time().is_none_or(is_recent)
+        })
         .min_by_key(newest)?;
     let path = "metadata.managedFields[].manager";
     Some(Write {
-        manager: writer.manager.into(),
+        manager: writer.manager.as_str().into(),
         field: writer.field,
-        evidence: field(&workload.reference(), path, writer.manager),
+        evidence: field(&workload.reference(), path, writer.manager.as_str()),
     })
 }
 

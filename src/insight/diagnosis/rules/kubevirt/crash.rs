@@ -33,7 +33,7 @@ pub(super) fn examine(cx: &mut Context<'_>, key: &Key) -> bool {
     }
     let mut evidence = warnings(cx, key, vm.map(|vm| &**vm));
     let error = evidence.first().map(|item| item.quote.clone());
-    let failure = vm.and_then(|vm| Some((vm, vm.start_failure()?)));
+    let failure = vm.and_then(|vm| Some((vm, vm.start_failure?)));
     evidence.extend(failure.map(|(vm, failure)| quote(vm, failure)));
     evidence.extend(failed.map(|vmi| field(&vmi.reference(), "status.phase", "Failed")));
     evidence.extend(vm.map(|vm| field(&vm.reference(), "status.printableStatus", &*vm.status)));
@@ -66,7 +66,7 @@ fn is_looping(cx: &Context<'_>, vm: &Vm, vmi: Option<&Vmi>) -> bool {
     };
     vmi.is_none_or(|vmi| vmi.phase != "Running")
         && (vm.status == "CrashLoopBackOff"
-            || vm.status == "Starting" && vm.start_failure().is_some_and(is_current))
+            || vm.status == "Starting" && vm.start_failure.is_some_and(is_current))
 }
 
 /// Matches the warnings of all VMIs of a VM against the runbooks. Returns the newest one of each

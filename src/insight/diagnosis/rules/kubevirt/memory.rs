@@ -16,7 +16,7 @@ pub(crate) struct LauncherMemory {
 /// `None` for any other pod, and for a guest on huge pages, which are a resource of their own.
 pub(crate) fn of_launcher(inventory: &Inventory, pod: &Pod) -> Option<LauncherMemory> {
     let vmi = inventory.vmi_controlling(pod)?;
-    let guest = Some(vmi.requested_memory()).filter(|guest| !guest.is_zero())?;
+    let guest = Some(vmi.requested_memory).filter(|guest| !guest.is_zero())?;
     let vm = inventory.vms.get(&vmi.meta.key);
     Some(LauncherMemory {
         overhead: (pod.request("memory") - guest).max(Quantity::ZERO),
@@ -30,7 +30,7 @@ pub(super) fn setting(vm: &Vm) -> String {
     if !instancetype.is_empty() {
         return format!("the memory (spec.instancetype, now {instancetype})");
     }
-    let fields = match (vm.has_guest_memory(), vm.pod_memory().is_some()) {
+    let fields = match (vm.has_guest_memory, vm.pod_memory.is_some()) {
         (true, true) => "memory.guest and resources.requests.memory",
         (true, false) => "memory.guest",
         (false, true) => "resources.requests.memory",
@@ -41,7 +41,7 @@ pub(super) fn setting(vm: &Vm) -> String {
 
 /// KubeVirt fills in both fields of a VMI, so they differ only if both were declared.
 fn setting_of_vmi(vmi: &Vmi) -> &'static str {
-    match vmi.requested_memory() == vmi.spec.memory {
+    match vmi.requested_memory == vmi.spec.memory {
         true => "the memory in spec.domain",
         false => "spec.domain.resources.requests.memory",
     }

@@ -77,8 +77,9 @@ fn attempts<'a>(cx: &Context<'a>, vmi: &Vmi) -> Vec<&'a Migration> {
 
 /// Whether someone cancelled the last migration that a VMI reports.
 fn was_cancelled(vmi: &Vmi) -> bool {
-    vmi.migration_abort()
-        .is_some_and(|abort| abort.is_requested)
+    vmi.migration
+        .as_ref()
+        .is_some_and(|state| state.is_abort_requested)
 }
 
 /// Whether a VMI's warning is about a migration that no longer matters.
@@ -209,7 +210,7 @@ fn failures(cx: &mut Context<'_>, vmi: &Vmi, attempts: &[&Migration]) -> bool {
 
 /// Whether an eviction has asked a VMI to leave the node that it still runs on.
 pub(crate) fn is_leaving(vmi: &Vmi) -> bool {
-    vmi.phase == "Running" && vmi.evacuation_node() == Some(&*vmi.node)
+    vmi.phase == "Running" && vmi.evacuation_node.as_ref() == Some(&vmi.node)
 }
 
 /// Reports an evicted VMI that has no migration. Returns whether that is a fault.

@@ -118,7 +118,7 @@ fn lowered_memory(
     launcher: &Pod,
 ) -> Option<(Evidence, Evidence)> {
     let declared = || Some(inventory.declared_vm_size(vm)?.memory);
-    let (old, new) = (vmi.requested_memory(), vm.pod_memory().or_else(declared)?);
+    let (old, new) = (vmi.requested_memory, vm.pod_memory.or_else(declared)?);
     let request = new + memory::of_launcher(inventory, launcher)?.overhead;
     let mut nodes = filters::eligible_nodes(inventory, launcher);
     let fits = nodes.any(|node| filters::free(inventory, node, "memory") >= request);

@@ -18,8 +18,8 @@ use crate::{
 /// Returns evidence and a description of the setting that stops a pod from using cluster DNS.
 pub(crate) fn own_settings(cx: &Context<'_>, pod: &Pod) -> Option<(Evidence, String)> {
     let object = pod.reference();
-    let servers = pod.nameservers();
-    match pod.dns_policy() {
+    let servers = &pod.spec.nameservers;
+    match pod.spec.dns_policy {
         DnsPolicy::None if servers.iter().any(|server| is_cluster_dns(cx, server)) => None,
         DnsPolicy::None => {
             let servers = servers.join(", ");
@@ -95,7 +95,7 @@ pub(crate) fn is_broken(
     // "no such host" is a valid response. DNS itself is suspect only if the name exists or there
     // was no response.
     let is_temporary = signal.text.contains("emporary") || signal.text.contains("EAI_AGAIN");
-    (pod.dns_policy() == DnsPolicy::None || !is_outside)
+    (pod.spec.dns_policy == DnsPolicy::None || !is_outside)
         && is_bypassed(cx, pod, host, signal.evidence(), confidence)
         || (exists || is_temporary || is_unanswered)
             && (network_policy::blocks_dns(cx, pod, signal) || cluster_dns_is_down(cx, signal))

@@ -54,15 +54,13 @@ pub(crate) fn blocks(cx: &mut Context<'_>, client: &Pod, error: &ErrorText, line
     let Some(to) = named.find_map(|at| destination(cx, client, &at)) else {
         return false;
     };
-    let rules = policies.iter().flat_map(|policy| policy.rules());
-    let on_port = |rule: &PolicyRule<'_>| {
-        !rule.inbound
-            && to
-                .ports
-                .iter()
-                .any(|port| has_port(rule, *port, "TCP", &[]))
+    let rules = policies.iter().flat_map(|policy| policy.rules_for(false));
+    let on_port = |rule: &&PolicyRule| {
+        to.ports
+            .iter()
+            .any(|port| has_port(rule, *port, "TCP", &[]))
     };
-    let rules: Vec<PolicyRule<'_>> = rules.filter(on_port).collect();
+    let rules: Vec<&PolicyRule> = rules.filter(on_port).collect();
     let covers = |peer: &Peer| {
         let mut addresses = to.addresses.iter();
         !peer.cidr.is_empty()
@@ -81,7 +79,7 @@ pub(crate) fn blocks(cx: &mut Context<'_>, client: &Pod, error: &ErrorText, line
         false => confidence::CERTAIN,
     };
     // The policy written for this pod is the one to change, not the default deny.
-    let Some(policy) = policies.iter().max_by_key(|policy| policy.peers.len()) else {
+    let Some(policy) = policies.iter().max_by_key(|policy| policy.peer_count()) else {
         return false;
     };
     let before = cx.findings.mark();

@@ -2,7 +2,9 @@
 //! cannot express or whose TLS Secret it cannot use. It says so only in a Normal event.
 
 use crate::{
-    domain::{Custom, Event, Ingress, Key, Kind, ObjectRef, Text, distinct, join_truncated},
+    domain::{
+        Custom, Event, Ingress, IngressRule, Key, Kind, ObjectRef, Text, distinct, join_truncated,
+    },
     insight::diagnosis::{
         Evidence, causes, confidence,
         engine::{comparison::Comparison, context::Context, signal::field},
@@ -148,23 +150,20 @@ fn lost_paths<'a>(
     routes: Option<&[&Custom]>,
     is_due: bool,
 ) -> Vec<(String, Obstacle<'a>)> {
-    let paths = ingress
-        .rules
-        .len()
-        .saturating_sub(ingress.has_default_backend().into());
-    if paths == 0 && ingress.has_default_backend() {
+    if matches!(&ingress.rules[..], [only] if only.is_default_backend) {
         return vec![(String::new(), Obstacle::OnlyDefaultBackend)];
     }
     let mut lost = Vec::new();
-    for (at, (host, path, service, _)) in ingress.rules.iter().enumerate().take(paths) {
+    for rule in ingress.rules.iter().filter(|rule| !rule.is_default_backend) {
+        let IngressRule { host, path, .. } = rule;
         let has_route = routes.map(|routes| routes.iter().any(|route| serves(route, host, path)));
         let obstacle = if has_route == Some(true) {
             None
         } else if host.is_empty() {
             Some(Obstacle::NoHost)
-        } else if service.is_empty() {
+        } else if rule.service.is_empty() {
             Some(Obstacle::NoService)
-        } else if ingress.is_exact(at) {
+        } else if rule.is_exact {
             Some(Obstacle::ExactPath)
         } else {
             outside_the_rule(cx, ingress, host, has_route.is_some()).filter(|found| {

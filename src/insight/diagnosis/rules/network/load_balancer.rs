@@ -84,7 +84,7 @@ fn annotated(service: &Service, name: &str) -> Option<String> {
 /// either both have the Cluster traffic policy or both select the same pods.
 fn shared_address(cx: &mut Context<'_>, service: &Service, prior_evidence: &[Evidence]) -> bool {
     let wanted = annotated(service, "/loadBalancerIPs")
-        .or_else(|| service.requested_address().map(str::to_owned));
+        .or_else(|| service.requested_address.as_deref().map(str::to_owned));
     let Some((address, holder)) =
         wanted.and_then(|address| cx.service_at(&address).map(|holder| (address, holder)))
     else {
@@ -97,7 +97,7 @@ fn shared_address(cx: &mut Context<'_>, service: &Service, prior_evidence: &[Evi
             .iter()
             .any(|other| (other.port, &other.protocol) == (own.port, &own.protocol))
     });
-    let local = service.has_local_traffic_policy() || holder.has_local_traffic_policy();
+    let local = service.has_local_traffic_policy || holder.has_local_traffic_policy;
     let obstacle = if keys[0].is_none() || keys[0] != keys[1] {
         "they do not have the same allow-shared-ip annotation".to_owned()
     } else if let Some(port) = clash {
@@ -129,7 +129,7 @@ fn shared_address(cx: &mut Context<'_>, service: &Service, prior_evidence: &[Evi
 
 /// Reports the pool of a Service, if every pool that may serve it says that it has no free address.
 fn exhausted_pool(cx: &mut Context<'_>, service: &Service, prior_evidence: &[Evidence]) -> bool {
-    if annotated(service, "/loadBalancerIPs").is_some() || service.requested_address().is_some() {
+    if annotated(service, "/loadBalancerIPs").is_some() || service.requested_address.is_some() {
         return false;
     }
     let requested = annotated(service, "/address-pool");

@@ -58,7 +58,7 @@ pub(crate) fn before_webhook(cx: &mut Context<'_>, service: &Service, timeout: &
     let Some(pod) = backends.iter().find(|pod| pod.is_ready()) else {
         return;
     };
-    let is_served = |rule: &PolicyRule<'_>| {
+    let is_served = |rule: &PolicyRule| {
         service.ports.iter().map(ports::target).any(|target| {
             let mut containers = pod.spec.all_containers();
             let number = containers.find_map(|container| ports::number(container, &target));
@@ -68,10 +68,8 @@ pub(crate) fn before_webhook(cx: &mut Context<'_>, service: &Service, timeout: &
     let may_be_api_server =
         |peer: &Peer| !peer.cidr.is_empty() || peer.namespaces.present && !peer.pods.present;
     let allows = |policy: &Arc<NetworkPolicy>| {
-        policy.rules().iter().any(|rule| {
-            rule.inbound
-                && is_served(rule)
-                && (rule.peers.is_empty() || rule.peers.iter().any(may_be_api_server))
+        policy.rules_for(true).any(|rule| {
+            is_served(rule) && (rule.peers.is_empty() || rule.peers.iter().any(may_be_api_server))
         })
     };
     let policies = isolating(cx, pod, true);
@@ -96,21 +94,17 @@ pub(crate) fn blocks_dns(cx: &mut Context<'_>, pod: &Pod, signal: &Signal) -> bo
     let policies = isolating(cx, pod, false);
     let ports = dns_ports(cx, pod);
     let allows = |policy: &Arc<NetworkPolicy>| {
-        policy
-            .rules()
-            .iter()
-            .filter(|rule| !rule.inbound)
-            .any(|rule| {
-                let leaves_namespace = rule.peers.is_empty()
-                    || rule
-                        .peers
-                        .iter()
-                        .any(|peer| peer.namespaces.present || !peer.cidr.is_empty());
-                leaves_namespace
-                    && ports
-                        .iter()
-                        .any(|&port| has_port(rule, port, "UDP", &["dns"]))
-            })
+        policy.rules_for(false).any(|rule| {
+            let leaves_namespace = rule.peers.is_empty()
+                || rule
+                    .peers
+                    .iter()
+                    .any(|peer| peer.namespaces.present || !peer.cidr.is_empty());
+            leaves_namespace
+                && ports
+                    .iter()
+                    .any(|&port| has_port(rule, port, "UDP", &["dns"]))
+        })
     };
     let Some(policy) = policies.first().filter(|_| !policies.iter().any(allows)) else {
         return false;
@@ -127,7 +121,7 @@ fn dns_ports(cx: &Context<'_>, pod: &Pod) -> &'static [i32] {
     let inventory = cx.inventory();
     let is_openshift = !inventory.identity.openshift.is_empty()
         || inventory.namespaces.find("", "openshift-dns").is_some();
-    let uses_cluster_dns = !matches!(pod.dns_policy(), DnsPolicy::None | DnsPolicy::Default);
+    let uses_cluster_dns = !matches!(pod.spec.dns_policy, DnsPolicy::None | DnsPolicy::Default);
     if is_openshift && uses_cluster_dns {
         &[5353]
     } else {
@@ -181,7 +175,7 @@ pub(crate) fn blocking(
         // The policy written for this pod is the one to change, not the default deny.
         let policy = policies
             .into_iter()
-            .max_by_key(|policy| policy.peers.len())
+            .max_by_key(|policy| policy.peer_count())
             .filter(|_| blocked)?;
         Some((policy, inbound, port.port))
     })
@@ -235,17 +229,13 @@ fn allows(
         !peer.cidr.is_empty()
             || in_namespace && (!peer.pods.present || peer.pods.matches(&other.meta.labels))
     };
-    policy
-        .rules()
-        .iter()
-        .filter(|rule| rule.inbound == inbound)
-        .any(|rule| {
-            (rule.peers.is_empty() || rule.peers.iter().any(is_peer))
-                && has_port(rule, connection.port, connection.protocol, &names)
-        })
+    policy.rules_for(inbound).any(|rule| {
+        (rule.peers.is_empty() || rule.peers.iter().any(is_peer))
+            && has_port(rule, connection.port, connection.protocol, &names)
+    })
 }
 
-pub(super) fn has_port(rule: &PolicyRule<'_>, port: i32, protocol: &str, names: &[&str]) -> bool {
+pub(super) fn has_port(rule: &PolicyRule, port: i32, protocol: &str, names: &[&str]) -> bool {
     rule.ports.is_empty()
         || rule
             .ports
@@ -295,7 +285,7 @@ pub(crate) fn closes_port(cx: &mut Context<'_>, service: &Service, pod: &Pod) ->
     } else {
         Vec::new()
     };
-    let Some(policy) = policies.iter().max_by_key(|policy| policy.rules().len()) else {
+    let Some(policy) = policies.iter().max_by_key(|policy| policy.rules.len()) else {
         return false;
     };
     let is_closed = |port: &&ServicePort| {
@@ -316,10 +306,8 @@ pub(crate) fn closes_port(cx: &mut Context<'_>, service: &Service, pod: &Pod) ->
                 .collect();
             !policies
                 .iter()
-                .flat_map(|policy| policy.rules())
-                .any(|rule| {
-                    rule.inbound && has_port(&rule, number, ports::protocol(&port.protocol), &names)
-                })
+                .flat_map(|policy| policy.rules_for(true))
+                .any(|rule| has_port(rule, number, ports::protocol(&port.protocol), &names))
         })
     };
     let Some(port) = service

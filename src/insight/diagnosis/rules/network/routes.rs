@@ -5,7 +5,7 @@ use std::sync::Arc;
 use serde_json::Value;
 
 use crate::{
-    domain::{Custom, Health, Ingress, Key, Kind, Lookup, ObjectRef, Service},
+    domain::{Custom, Health, Ingress, IngressRule, Key, Kind, Lookup, ObjectRef, Service},
     insight::diagnosis::{
         Evidence, causes, confidence,
         engine::{comparison::Comparison, context::Context, signal::field},
@@ -49,12 +49,20 @@ fn of_ingress(ingress: &Ingress) -> Vec<PortReference> {
     let rules = ingress
         .rules
         .iter()
-        .filter(|(_, _, service, port)| !service.is_empty() && port != "use-annotation");
-    let targets = rules.map(|(host, path, service, port)| PortReference {
-        service: Key::new(ingress.meta.namespace(), service),
-        port: port.to_string(),
-        path: format!("spec.rules[{host}{path}].backend.service"),
-    });
+        .filter(|rule| !rule.service.is_empty() && rule.port != "use-annotation");
+    let targets = rules.map(
+        |IngressRule {
+             host,
+             path,
+             service,
+             port,
+             ..
+         }| PortReference {
+            service: Key::new(ingress.meta.namespace(), service),
+            port: port.to_string(),
+            path: format!("spec.rules[{host}{path}].backend.service"),
+        },
+    );
     targets.collect()
 }
 

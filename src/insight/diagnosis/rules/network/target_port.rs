@@ -134,7 +134,7 @@ fn undeclared(
     let mut slices = index.slices(service.meta.name()).iter();
     // The EndpointSlice controller has resolved the port name, whatever the pods in the inventory
     // declare.
-    if target.parse::<i32>().is_err() && slices.any(|slice| slice.has_port(&port.name)) {
+    if target.parse::<i32>().is_err() && slices.any(|slice| slice.port_names.contains(&port.name)) {
         return false;
     }
     let containers = app_containers(pod);

@@ -300,7 +300,7 @@ impl Run<'_> {
         let linked = |word: &str| {
             let name = word
                 .strip_suffix(LINK)
-                .filter(|_| self.pod.has_service_links())?;
+                .filter(|_| !self.pod.spec.disables_service_links)?;
             find(&name.to_lowercase().replace('_', "-"))
         };
         let is_newer = |created: Option<Time>| created > Some(self.started);

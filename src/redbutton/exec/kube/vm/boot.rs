@@ -48,7 +48,7 @@ impl KubeWriter {
             _ => {}
         }
         // KubeVirt deletes a failed VMI before it tries again
-        if let Some(failure) = vm.start_failure()
+        if let Some(failure) = vm.start_failure
             && &*vm.status == "CrashLoopBackOff"
         {
             let uid = found["status"]["startFailure"]["lastFailedVMIUID"].as_str();

@@ -53,8 +53,7 @@ impl KubeWriter {
         let Some(vmi) = self.read_vmi(vmi).await else {
             return Progress::Failed("the migration was deleted".into());
         };
-        let state = vmi.migration.as_ref();
-        let state = state.filter(|_| vmi.migration_uid() == Some(uid));
+        let state = vmi.migration_with_uid(uid);
         if state.is_some_and(|state| state.completed && !state.failed) {
             Progress::Done("the migration succeeded".into())
         } else {

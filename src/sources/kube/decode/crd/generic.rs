@@ -4,21 +4,16 @@ use serde_json::{Map, Value};
 
 use super::Json;
 use crate::{
-    domain::{Condition, Custom, Extras, List, Meta},
+    domain::{Condition, Custom, List, Meta},
     sources::kube::{translate::Translator, wire},
 };
 
 impl Translator {
     /// Decodes the metadata of a JSON object. An object without metadata gets an empty name.
     pub(crate) fn json_meta(&mut self, object: Json<'_>) -> Meta {
-        self.json_meta_with(object, Extras::default())
-    }
-
-    /// Like `json_meta`, with the object's extra fields.
-    pub(super) fn json_meta_with(&mut self, object: Json<'_>, extras: Extras) -> Meta {
         let wire: Option<wire::ObjectMeta> =
             serde_json::from_value(object.at("metadata").0.clone()).ok();
-        self.meta_with(wire, extras)
+        self.meta(wire)
     }
 
     /// Decodes the conditions at `path`.

@@ -3,9 +3,8 @@
 use super::Json;
 use crate::{
     domain::{
-        AbortStatus, DataVolume, Disk, DiskSource, Interface, Labels, Migration, MigrationAbort,
-        MigrationExtras, MigrationState, Quantity, StartFailure, Text, Vm, VmExtras, VmSpec, Vmi,
-        VmiExtras,
+        AbortStatus, DataVolume, Disk, DiskSource, Interface, Labels, Migration, MigrationState,
+        Quantity, StartFailure, Text, Vm, VmSpec, Vmi,
     },
     sources::kube::translate::Translator,
 };
@@ -49,18 +48,13 @@ fn topology(domain: Json<'_>) -> (u32, u32, u32) {
     }
 }
 
-fn abort(state: Json<'_>) -> Option<MigrationAbort> {
-    let is_requested = state.flag("abortRequested");
-    let status = match state.text("abortStatus") {
+fn abort_status(text: &str) -> Option<AbortStatus> {
+    match text {
         "Aborting" => Some(AbortStatus::Aborting),
         "Succeeded" => Some(AbortStatus::Succeeded),
         "Failed" => Some(AbortStatus::Failed),
         _ => None,
-    };
-    (is_requested || status.is_some()).then_some(MigrationAbort {
-        is_requested,
-        status,
-    })
+    }
 }
 
 impl Translator {
@@ -81,19 +75,8 @@ impl Translator {
             "" => spec.text("instancetype.revisionName"),
             name => name,
         };
-        let fields = VmExtras {
-            pod_memory: pod_memory(spec.at("template.spec.domain")),
-            instancetype_kind: self.text(spec.text("instancetype.kind")),
-            instancetype_revision: self.text_if_set(revision),
-            start_failure: status.has("startFailure").then(|| StartFailure {
-                count: count(status, "startFailure.consecutiveFailCount"),
-                retry_after: status.time("startFailure.retryAfterTimestamp").into(),
-            }),
-            has_guest_memory: spec.has("template.spec.domain.memory.guest"),
-        };
-        let extras = self.extras(fields);
         Vm {
-            meta: self.json_meta_with(object, extras),
+            meta: self.json_meta(object),
             run_strategy: self.text(strategy),
             status: self.text(status.text("printableStatus")),
             ready: status.flag("ready"),
@@ -114,6 +97,14 @@ impl Translator {
                 .list("stateChangeRequests")
                 .map(|request| self.text(request.text("action")))
                 .collect(),
+            pod_memory: pod_memory(spec.at("template.spec.domain")),
+            instancetype_kind: self.text(spec.text("instancetype.kind")),
+            instancetype_revision: self.text_if_set(revision),
+            start_failure: status.has("startFailure").then(|| StartFailure {
+                count: count(status, "startFailure.consecutiveFailCount"),
+                retry_after: status.time("startFailure.retryAfterTimestamp").into(),
+            }),
+            has_guest_memory: spec.has("template.spec.domain.memory.guest"),
         }
     }
 
@@ -223,20 +214,16 @@ impl Translator {
             status.text("guestOSInfo.name"),
             status.text("guestOSInfo.id"),
         ];
-        let fields = VmiExtras {
-            probe_forbids_pause: object.has("spec.livenessProbe")
-                && !object.has("spec.livenessProbe.guestAgentPing"),
-            pod_memory: pod_memory(object.at("spec.domain")),
-            evacuation_node: self.text_if_set(status.text("evacuationNodeName")),
-            migration_uid: self.text_if_set(status.text("migrationState.migrationUid")),
-            abort: abort(status.at("migrationState")),
-        };
-        let extras = self.extras(fields);
+        let spec = self.vm_spec(object.at("spec"), object.at("metadata.labels"));
         Vmi {
-            meta: self.json_meta_with(object, extras),
+            meta: self.json_meta(object),
             phase: self.text(status.text("phase")),
             node: self.text(status.text("nodeName")),
-            spec: self.vm_spec(object.at("spec"), object.at("metadata.labels")),
+            requested_memory: pod_memory(object.at("spec.domain")).unwrap_or(spec.memory),
+            spec,
+            probe_forbids_pause: object.has("spec.livenessProbe")
+                && !object.has("spec.livenessProbe.guestAgentPing"),
+            evacuation_node: self.text_if_set(status.text("evacuationNodeName")),
             conditions: self.json_conditions(object, "status.conditions"),
             addresses: self.addresses(status),
             guest_os: self.text(
@@ -308,16 +295,16 @@ impl Translator {
             failed: state.flag("failed"),
             failure: self.text(state.text("failureReason")),
             mode: self.text(state.text("mode")),
+            uid: self.text_if_set(state.text("migrationUid")),
+            is_abort_requested: state.flag("abortRequested"),
+            abort_status: abort_status(state.text("abortStatus")),
         }
     }
 
     /// Decodes a VirtualMachineInstanceMigration.
     pub(crate) fn migration(&mut self, object: Json<'_>) -> Migration {
-        let extras = self.extras(MigrationExtras {
-            abort: abort(object.at("status.migrationState")),
-        });
         Migration {
-            meta: self.json_meta_with(object, extras),
+            meta: self.json_meta(object),
             vmi: self.text(object.text("spec.vmiName")),
             phase: self.text(object.text("status.phase")),
             conditions: self.json_conditions(object, "status.conditions"),

@@ -46,7 +46,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod) {
         .collect();
     let unhooked: Vec<&str> = mounts
         .iter()
-        .filter(|mount| !mount.detaches_on_stop(&pod.spec))
+        .filter(|mount| !mount.detaches_on_stop())
         .map(|mount| &*mount.container.name)
         .collect();
     let deleted_claims: Vec<&str> = pod

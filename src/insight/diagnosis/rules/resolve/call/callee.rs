@@ -166,7 +166,11 @@ pub(super) fn selects(service: &Service, pod: &Pod) -> bool {
 pub(super) fn is_local(cx: &Context<'_>, pod: &Pod, at: &Endpoint) -> bool {
     at.is_loopback()
         || **pod.meta.name() == *at.host
-        || pod.host_aliases().iter().any(|alias| **alias == *at.host)
+        || pod
+            .spec
+            .host_aliases
+            .iter()
+            .any(|alias| **alias == *at.host)
         || cx.inventory().nodes.find("", &at.host).is_some()
 }
 

@@ -14,7 +14,7 @@ const BAD_VALUE: [&str; 9] = [
 /// Finds the Service whose injected variable or value appears in an error about a bad value.
 pub(super) fn injected(cx: &Context<'_>, failure: &Failure<'_>) -> Option<Lead> {
     let (text, namespace) = (&failure.error.text, failure.pod.meta.namespace());
-    if !failure.pod.has_service_links() || !failure.error.has(&BAD_VALUE) {
+    if failure.pod.spec.disables_service_links || !failure.error.has(&BAD_VALUE) {
         return None;
     }
     let by_value = || cx.service_at(text.split_once("tcp://")?.1.split(':').next()?);
