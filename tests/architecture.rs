@@ -634,7 +634,7 @@ fn only_compat_carries_data_in_an_impact_line() {
 #[test]
 fn diagnosis_reads_no_field_that_cannot_record_the_read() {
     let field = Regex::new(
-        r"\.(unwell_pods|asked_by_node|(volume|node|pod)_usage|node_disks|probes|proxmox)\s*\.",
+        r"\.(unwell_pods|asked_by_node|(volume|node|pod)_usage|measured_nodes|probes|proxmox)\s*\.",
     )
     .unwrap();
     let folders = ["insight/diagnosis/", "insight/graph/"];

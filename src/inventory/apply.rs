@@ -52,9 +52,9 @@ impl Inventory {
                 );
             }
             Update::PodUsage(usage) => self.pod_usage = Arc::new(self.usage_by_pod(usage)),
-            Update::NodeFill { disk, mut volumes } => {
+            Update::NodeFill { node, mut volumes } => {
                 volumes.retain(|usage| !self.usage_log.is_outdated(usage));
-                Arc::make_mut(&mut self.node_disks).insert(disk.node.clone(), disk);
+                Arc::make_mut(&mut self.measured_nodes).insert(node);
                 let volume_usage = Arc::make_mut(&mut self.volume_usage);
                 volume_usage.extend(volumes.into_iter().map(|row| (row.claim.clone(), row)));
             }

@@ -3,8 +3,8 @@
 
 use super::{Inventory, ObjectChange, SourceState, SourceStatus, Update};
 use crate::domain::{
-    ContainerState, ContainerStatus, Custom, Freshness, Kind, Node, NodeDisk, NodeUsage, Object,
-    Pod, PveState, Text, VolumeUsage,
+    ContainerState, ContainerStatus, Custom, Freshness, Kind, Node, NodeUsage, Object, Pod,
+    PveState, Text, VolumeUsage,
 };
 
 /// No rule distinguishes counts of events or restarts above this.
@@ -76,8 +76,8 @@ pub(super) fn effect_of(inventory: &Inventory, update: &Update) -> UpdateEffect 
                 && usage.iter().all(|row| same_node_usage(inventory, row)),
         ),
         Update::PodUsage(usage) => UpdateEffect::usage_unless(*inventory.pod_usage == *usage),
-        Update::NodeFill { disk, volumes } => UpdateEffect::usage_unless(
-            same_node_disk(inventory, disk)
+        Update::NodeFill { node, volumes } => UpdateEffect::usage_unless(
+            inventory.measured_nodes.contains(node)
                 && volumes.iter().all(|row| same_volume_usage(inventory, row)),
         ),
         Update::Proxmox(name, state) => match inventory.proxmox.get(name) {
@@ -114,12 +114,8 @@ fn same_node_usage(inventory: &Inventory, row: &NodeUsage) -> bool {
         .is_some_and(|old| (old.cpu, old.memory) == (row.cpu, row.memory))
 }
 
-fn same_node_disk(inventory: &Inventory, disk: &NodeDisk) -> bool {
-    inventory.node_disks.get(&disk.node) == Some(disk)
-}
-
 fn same_volume_usage(inventory: &Inventory, row: &VolumeUsage) -> bool {
-    let amounts = |row: &VolumeUsage| (row.used, row.capacity, row.available, row.inodes);
+    let amounts = |row: &VolumeUsage| (row.used, row.capacity, row.available);
     inventory
         .volume_usage
         .get(&row.claim)
@@ -265,12 +261,11 @@ mod tests {
         Update::Source(SourceId::Kube, status)
     }
 
-    fn usage(cpu: i64, second: i64) -> Update {
+    fn usage(cpu: i64) -> Update {
         Update::NodeUsage(vec![NodeUsage {
             node: "a".into(),
             cpu: Quantity::from_milli(cpu),
             memory: Quantity::ZERO,
-            at: Some(at(second)),
         }])
     }
 
@@ -322,11 +317,11 @@ mod tests {
     #[test]
     fn usage_change_redraws_but_does_not_trigger_a_diagnosis() {
         let mut inventory = Inventory::new();
-        inventory.apply(usage(100, 1));
+        inventory.apply(usage(100));
         let (version, facts) = (inventory.version(), inventory.facts());
-        inventory.apply(usage(100, 2));
+        inventory.apply(usage(100));
         assert_eq!(inventory.version(), version);
-        inventory.apply(usage(200, 3));
+        inventory.apply(usage(200));
         assert_eq!(
             (inventory.version(), inventory.facts()),
             (version + 1, facts)

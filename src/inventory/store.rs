@@ -54,8 +54,8 @@ pub struct Inventory {
     pub pod_usage: Arc<Vec<PodUsage>>,
     /// File system usage of PVCs.
     pub volume_usage: Arc<BTreeMap<Key, VolumeUsage>>,
-    /// Disks of nodes by name.
-    pub node_disks: Arc<BTreeMap<Text, NodeDisk>>,
+    /// The nodes whose kubelets have reported usage.
+    pub measured_nodes: Arc<std::collections::BTreeSet<Text>>,
     /// Server-side pod table rows, shown while the pods are loading.
     pub pod_rows: Arc<Vec<PodRow>>,
     /// Proxmox VE installations by name.

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use super::{Identity, SourceId, SourceStatus};
 use crate::domain::{
-    Freshness, Key, Kind, NodeDisk, NodeUsage, Object, PodRow, PodUsage, ProbeState, PveState,
-    Text, VolumeUsage,
+    Freshness, Key, Kind, NodeUsage, Object, PodRow, PodUsage, ProbeState, PveState, Text,
+    VolumeUsage,
 };
 
 /// A change of one object.
@@ -56,10 +56,10 @@ pub enum Update {
     NodeUsage(Vec<NodeUsage>),
     /// Usage of all pods.
     PodUsage(Vec<PodUsage>),
-    /// Volume and disk usage of one node.
+    /// Volume usage on one node.
     NodeFill {
-        /// Disks of the node itself.
-        disk: NodeDisk,
+        /// The node whose kubelet reported it.
+        node: Text,
         /// PVCs mounted on the node.
         volumes: Vec<VolumeUsage>,
     },

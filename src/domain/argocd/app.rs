@@ -68,8 +68,6 @@ pub struct App {
     pub reconciled: Option<Time>,
     /// External URLs.
     pub urls: Vec<Text>,
-    /// Images in use.
-    pub images: Vec<Text>,
 }
 
 impl HasMeta for App {

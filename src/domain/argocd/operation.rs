@@ -100,8 +100,6 @@ impl Operation {
 /// The result of a sync for one resource.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SyncResult {
-    /// API group; empty for core.
-    pub group: Text,
     /// Kind.
     pub kind: Text,
     /// Namespace; may be empty.
@@ -129,8 +127,6 @@ pub struct Deployed {
     pub at: Option<Time>,
     /// The user who started it; empty for automatic syncs.
     pub by: Text,
-    /// Whether Argo CD started it automatically.
-    pub automated: bool,
     /// Git path at the time of the sync; those of several sources are joined by `, `. Empty for
     /// Helm charts.
     pub path: Text,

@@ -30,8 +30,6 @@ pub struct Event {
     pub count: i32,
     /// The reporting component.
     pub reporter: Text,
-    /// Host of the reporter; may be empty.
-    pub host: Text,
 }
 
 impl HasMeta for Event {

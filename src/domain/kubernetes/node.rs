@@ -9,8 +9,6 @@ pub struct Node {
     pub meta: Meta,
     /// Resources available to pods.
     pub allocatable: ResourceList,
-    /// Total resources of the node.
-    pub capacity: ResourceList,
     /// Conditions (`Ready`, `DiskPressure`, …).
     pub conditions: List<Condition>,
     /// Last heartbeat of the `Ready` condition.
@@ -31,8 +29,6 @@ pub struct Node {
     pub architecture: Text,
     /// Container runtime and version.
     pub runtime: Text,
-    /// The `machineID`, which distinguishes a reinstalled node from its predecessor.
-    pub machine_id: Text,
     /// The `bootID`, which changes with every boot; may be empty.
     pub boot_id: Text,
 }

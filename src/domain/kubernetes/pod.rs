@@ -197,7 +197,7 @@ impl Pod {
 /// The status of one container.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ContainerStatus {
-    /// Name and image of the container, shared by all pods of a template.
+    /// Name and image digest of the container, shared by all pods of a template.
     pub which: Arc<Which>,
     /// Whether it passes its readiness probe.
     pub ready: bool,
@@ -229,13 +229,11 @@ impl Deref for ContainerStatus {
     }
 }
 
-/// The name and image of the container that a status describes.
+/// The name and image digest of the container that a status describes.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Which {
     /// Name.
     pub name: Text,
-    /// The running image, as the container runtime reports it.
-    pub image: Text,
     /// Digest of the image; may be empty.
     pub image_id: Text,
 }

@@ -36,8 +36,6 @@ pub struct Claim {
 /// The data source of a PVC.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ClaimSource {
-    /// API group; empty for core.
-    pub group: Text,
     /// Kind (`VolumeSnapshot`, `PersistentVolumeClaim`, …).
     pub kind: Text,
     /// Name.
@@ -137,8 +135,6 @@ pub struct Volume {
     pub backend: Backend,
     /// `Available`, `Bound`, `Released`, `Failed` or `Pending`.
     pub phase: Text,
-    /// Reason of the phase; may be empty.
-    pub reason: Text,
     /// Message of the phase; may be empty.
     pub message: Text,
     /// When the phase last changed.

@@ -11,8 +11,6 @@ pub struct NodeUsage {
     pub cpu: Quantity,
     /// Working set in bytes.
     pub memory: Quantity,
-    /// End of the measurement window.
-    pub at: Option<Time>,
 }
 
 /// Total usage of all containers of a pod.
@@ -126,8 +124,6 @@ pub struct VolumeUsage {
     pub capacity: u64,
     /// Bytes free for the container.
     pub available: u64,
-    /// Used and total inodes, if reported.
-    pub inodes: Option<(u64, u64)>,
     /// Time of the sample.
     pub at: Option<Time>,
 }
@@ -139,17 +135,6 @@ impl VolumeUsage {
     pub fn share(&self) -> Option<f64> {
         (self.capacity > 0).then(|| self.used as f64 / self.capacity as f64)
     }
-}
-
-/// Usage of a node's own file systems.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct NodeDisk {
-    /// Node.
-    pub node: Text,
-    /// Root file system: used and size in bytes.
-    pub root: Option<(u64, u64)>,
-    /// Image file system: used and size in bytes.
-    pub images: Option<(u64, u64)>,
 }
 
 /// A row of the server-side pod table. It is displayed while the full pod list is loading.

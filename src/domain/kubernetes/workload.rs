@@ -149,8 +149,6 @@ pub struct Job {
     pub completions: i32,
     /// Desired number of pods running at once.
     pub parallelism: i32,
-    /// Failures allowed.
-    pub backoff_limit: i32,
     /// Whether it is suspended.
     pub suspended: bool,
     /// Running pods.

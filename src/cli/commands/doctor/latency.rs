@@ -78,7 +78,7 @@ async fn of_source(ctx: &Ctx, snapshot: &Snapshot, id: &SourceId) -> Option<Dura
         SourceId::Metrics => "/apis/metrics.k8s.io/v1beta1/nodes?limit=1".to_owned(),
         SourceId::Kubelets => {
             // a kubelet that has responded
-            let node = snapshot.inventory.node_disks.keys().next()?;
+            let node = snapshot.inventory.measured_nodes.first()?;
             format!("/api/v1/nodes/{node}/proxy/stats/summary?only_cpu_and_memory=true")
         }
         SourceId::Probes | SourceId::Dump => return None,

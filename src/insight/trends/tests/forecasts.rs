@@ -5,8 +5,7 @@ use std::sync::Arc;
 use super::{Cluster, GIB, at, fill_history, storage, week};
 use crate::{
     domain::{
-        Key, Kind, NodeDisk, Object, ObjectRef, PoolKey, PveState, PveStorage, Quantity, Store,
-        VolumeUsage,
+        Key, Kind, Object, ObjectRef, PoolKey, PveState, PveStorage, Quantity, Store, VolumeUsage,
     },
     insight::{
         fix::Peak,
@@ -34,7 +33,7 @@ fn sample_kubelet(inventory: &mut Inventory, claim: &str, minutes: std::ops::Ran
             ..VolumeUsage::default()
         };
         let update = Update::NodeFill {
-            disk: NodeDisk::default(),
+            node: "".into(),
             volumes: vec![usage],
         };
         inventory.sample(&update, at(minute));
@@ -117,7 +116,7 @@ fn report_full(inventory: &mut Inventory, gib: u64, minute: i64) {
         ..VolumeUsage::default()
     };
     let update = Update::NodeFill {
-        disk: NodeDisk::default(),
+        node: "".into(),
         volumes: vec![usage],
     };
     inventory.sample(&update, at(minute));

@@ -13,8 +13,6 @@ use crate::sources::kube::wire::null;
 pub(in crate::sources::kube) struct MetricsItem<'a> {
     #[serde(borrow)]
     pub metadata: MetricsMeta<'a>,
-    #[serde(default)]
-    pub timestamp: Option<Cow<'a, str>>,
     /// Set for nodes.
     #[serde(borrow, default)]
     pub usage: Option<Usage<'a>>,

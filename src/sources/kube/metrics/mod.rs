@@ -179,7 +179,6 @@ fn node_usage(node: MetricsItem<'_>, names: &mut Interner) -> NodeUsage {
         node: names.text(&node.metadata.name),
         cpu: amount(&usage.cpu),
         memory: amount(&usage.memory),
-        at: node.timestamp.and_then(|at| at.parse().ok()),
     }
 }
 
@@ -334,7 +333,7 @@ mod tests {
         let mut names = Interner::new();
         let nodes = br#"{"kind":"NodeMetricsList","items":[{"metadata":{"name":"a","creationTimestamp":null},"timestamp":"2025-01-01T00:00:00Z","window":"10s","usage":{"cpu":"1500m","memory":"2Gi"}}]}"#;
         let found = parse_all(nodes, |item| node_usage(item, &mut names)).unwrap();
-        assert_eq!((found[0].cpu.milli(), found[0].at.is_some()), (1500, true));
+        assert_eq!(found[0].cpu.milli(), 1500);
         let pods = br#"{"items":[{"metadata":{"name":"p\u002d0","namespace":"media"},"timestamp":null,"containers":[{"name":"app","usage":{"cpu":"4m","memory":"1Mi"}},{"name":"side","usage":{}}]},{"metadata":{"name":"q","namespace":"media"},"containers":null}]}"#;
         let found = parse_all(pods, |item| pod_usage(item, &mut names)).unwrap();
         let usage = found[0].as_ref().unwrap();

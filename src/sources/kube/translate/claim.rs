@@ -8,6 +8,7 @@ impl Translator {
         let spec = wire.spec.unwrap_or_default();
         let status = wire.status.unwrap_or_default();
         let requests = spec.resources.unwrap_or_default().requests;
+        let source = spec.data_source_ref.or(spec.data_source);
         Claim {
             meta: self.meta(wire.metadata),
             class: spec
@@ -31,7 +32,10 @@ impl Translator {
             }),
             volume: self.text(&spec.volume_name),
             selector: self.selector(spec.selector.as_ref()),
-            source: self.claim_source(spec.data_source_ref.as_ref(), spec.data_source.as_ref()),
+            source: source.map(|source| ClaimSource {
+                kind: self.text(&source.kind),
+                name: self.text(&source.name),
+            }),
             phase: self.text(&status.phase),
             conditions: conditions!(self, status.conditions),
             resize_status: self.text(
@@ -41,23 +45,6 @@ impl Translator {
                     .map_or("", |value| value),
             ),
         }
-    }
-
-    fn claim_source(
-        &mut self,
-        newer: Option<&wire::TypedObjectReference>,
-        older: Option<&wire::TypedLocalObjectReference>,
-    ) -> Option<ClaimSource> {
-        let (group, kind, name) = match (newer, older) {
-            (Some(source), _) => (&source.api_group, &source.kind, &source.name),
-            (None, Some(source)) => (&source.api_group, &source.kind, &source.name),
-            (None, None) => return None,
-        };
-        Some(ClaimSource {
-            group: self.text(group),
-            kind: self.text(kind),
-            name: self.text(name),
-        })
     }
 
     pub(crate) fn volume(&mut self, wire: wire::PersistentVolume) -> Volume {
@@ -103,7 +90,6 @@ impl Translator {
                 csi.node_stage_secret_ref.is_some() || csi.node_publish_secret_ref.is_some()
             }),
             phase: self.text(&status.phase),
-            reason: self.text(&status.reason),
             message: self.message(&status.message),
             phase_since: timestamp(status.last_phase_transition_time),
             mount_options: self.texts(&spec.mount_options),

@@ -30,7 +30,7 @@ impl Translator {
             &about,
             (&wire.reason, &wire.message, &wire.kind),
             &times,
-            (&reporter, &source.host),
+            &reporter,
         )
     }
 
@@ -56,7 +56,7 @@ impl Translator {
             &about,
             (&wire.reason, &wire.note, &wire.kind),
             &times,
-            (&reporter, &source.host),
+            &reporter,
         )
     }
 
@@ -66,7 +66,7 @@ impl Translator {
         about: &wire::ObjectReference,
         (reason, message, kind): (&str, &str, &str),
         times: &EventTimes,
-        (reporter, host): (&str, &str),
+        reporter: &str,
     ) -> Event {
         let meta = self.meta(meta);
         let message = message.strip_prefix(COMBINED).unwrap_or(message);
@@ -85,7 +85,6 @@ impl Translator {
             last: times.newest().or(meta.created.time()),
             count: times.occurrences(),
             reporter: self.text(reporter),
-            host: self.text(host),
             meta,
         }
     }

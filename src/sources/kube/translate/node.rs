@@ -15,7 +15,6 @@ impl Translator {
         Node {
             meta: self.meta(wire.metadata),
             allocatable: self.resources(&status.allocatable),
-            capacity: self.resources(&status.capacity),
             heartbeat: status
                 .conditions
                 .iter()
@@ -39,7 +38,6 @@ impl Translator {
             kernel: self.text(&info.kernel_version),
             architecture: self.text(&info.architecture),
             runtime: self.text(&info.container_runtime_version),
-            machine_id: self.text(&info.machine_id),
             boot_id: self.text(&info.boot_id),
         }
     }

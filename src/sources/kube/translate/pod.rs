@@ -44,7 +44,6 @@ impl Translator {
     fn container_status(&mut self, wire: &wire::ContainerStatus) -> ContainerStatus {
         let identity = Which {
             name: self.text(&wire.name),
-            image: self.text(&wire.image),
             image_id: self.text(&wire.image_id),
         };
         ContainerStatus {

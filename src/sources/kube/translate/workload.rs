@@ -181,7 +181,6 @@ impl Translator {
             selector: self.selector(spec.selector.as_ref()),
             completions: spec.completions.unwrap_or(1),
             parallelism: spec.parallelism.unwrap_or(1),
-            backoff_limit: spec.backoff_limit.unwrap_or(6),
             active_deadline_seconds: spec.active_deadline_seconds,
             suspended: spec.suspend,
             active: status.active,

@@ -242,8 +242,6 @@ messages! {
         "completions" => completions: Option<i32>,
         #[prost(int64, optional, tag = "3")]
         "activeDeadlineSeconds" => active_deadline_seconds: Option<i64>,
-        #[prost(int32, optional, tag = "7")]
-        "backoffLimit" => backoff_limit: Option<i32>,
         #[prost(message, optional, tag = "4")]
         "selector" => selector: Option<LabelSelector>,
         #[prost(message, optional, tag = "6")]

@@ -33,7 +33,7 @@ messages! {
         #[prost(message, optional, tag = "7")]
         "dataSource" => data_source: Option<TypedLocalObjectReference>,
         #[prost(message, optional, tag = "8")]
-        "dataSourceRef" => data_source_ref: Option<TypedObjectReference>,
+        "dataSourceRef" => data_source_ref: Option<TypedLocalObjectReference>,
     }
 
     struct VolumeResourceRequirements {
@@ -41,18 +41,8 @@ messages! {
         "requests" => requests: BTreeMap<String, Quantity>,
     }
 
+    /// Also reads a `TypedObjectReference`, which has these fields too.
     struct TypedLocalObjectReference {
-        #[prost(string, tag = "1")]
-        "apiGroup" => api_group: String,
-        #[prost(string, tag = "2")]
-        "kind" => kind: String,
-        #[prost(string, tag = "3")]
-        "name" => name: String,
-    }
-
-    struct TypedObjectReference {
-        #[prost(string, tag = "1")]
-        "apiGroup" => api_group: String,
         #[prost(string, tag = "2")]
         "kind" => kind: String,
         #[prost(string, tag = "3")]
@@ -139,8 +129,6 @@ messages! {
         "phase" => phase: String,
         #[prost(string, tag = "2")]
         "message" => message: String,
-        #[prost(string, tag = "3")]
-        "reason" => reason: String,
         #[prost(message, optional, tag = "4")]
         "lastPhaseTransitionTime" => last_phase_transition_time: Option<Time>,
     }

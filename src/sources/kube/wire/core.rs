@@ -37,8 +37,6 @@ messages! {
     struct EventSource {
         #[prost(string, tag = "1")]
         "component" => component: String,
-        #[prost(string, tag = "2")]
-        "host" => host: String,
     }
 
     struct EventSeries {

@@ -33,8 +33,6 @@ messages! {
     }
 
     struct NodeStatus {
-        #[prost(btree_map = "string, message", tag = "1")]
-        "capacity" => capacity: BTreeMap<String, Quantity>,
         #[prost(btree_map = "string, message", tag = "2")]
         "allocatable" => allocatable: BTreeMap<String, Quantity>,
         #[prost(message, repeated, tag = "4")]
@@ -53,8 +51,6 @@ messages! {
     }
 
     struct NodeSystemInfo {
-        #[prost(string, tag = "1")]
-        "machineID" => machine_id: String,
         #[prost(string, tag = "3")]
         "bootID" => boot_id: String,
         #[prost(string, tag = "4")]

@@ -33,8 +33,6 @@ messages! {
         "ready" => ready: bool,
         #[prost(int32, tag = "5")]
         "restartCount" => restart_count: i32,
-        #[prost(string, tag = "6")]
-        "image" => image: String,
         #[prost(string, tag = "7")]
         "imageID" => image_id: String,
         #[prost(bool, optional, tag = "9")]

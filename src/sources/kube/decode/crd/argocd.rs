@@ -67,10 +67,6 @@ impl Translator {
                 .texts("summary.externalURLs")
                 .map(|url| self.message(url))
                 .collect(),
-            images: status
-                .texts("summary.images")
-                .map(|image| self.text(image))
-                .collect(),
         }
     }
 
@@ -156,7 +152,6 @@ impl Translator {
 
     fn sync_result(&mut self, result: Json<'_>) -> SyncResult {
         SyncResult {
-            group: self.text(result.text("group")),
             kind: self.text(result.text("kind")),
             namespace: self.text(result.text("namespace")),
             name: self.text(result.text("name")),
@@ -178,7 +173,6 @@ impl Translator {
             revision: self.revision_of(entry),
             at: entry.time("deployedAt"),
             by: self.text(entry.text("initiatedBy.username")),
-            automated: entry.flag("initiatedBy.automated"),
             path: self.text(&paths.join(", ")),
         }
     }
