@@ -7,7 +7,7 @@ use super::Text;
 /// The result of a lookup.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum Lookup<T> {
+pub enum Lookup<T> {
     Found(T),
     /// The place where it would be was read, and it is not there.
     Absent,

@@ -3,7 +3,7 @@
 use std::{collections::BTreeSet, sync::Arc};
 
 use super::{
-    Inventory, KeyList, ObjectChange, Update,
+    Inventory, ObjectChange, Update,
     change_detection::{UpdateEffect, effect_of},
 };
 use crate::domain::*;
@@ -11,9 +11,6 @@ use crate::domain::*;
 impl Inventory {
     /// Applies an update from a source.
     pub fn apply(&mut self, update: Update) {
-        if let Some(reason) = update.timeout_reason() {
-            return self.mark_timeout(reason);
-        }
         match effect_of(self, &update) {
             UpdateEffect::None => {}
             UpdateEffect::Repeats => {
@@ -61,7 +58,12 @@ impl Inventory {
             Update::Proxmox(name, state) => {
                 Arc::make_mut(&mut self.proxmox).insert(name, state);
             }
+            Update::ProxmoxDetails(name, details) => {
+                Arc::make_mut(&mut self.pve_details).insert(name, details);
+            }
             Update::Probes(probes) => self.probes = Arc::new(probes),
+            Update::SealingKeys(list) => self.put_key_list(list),
+            Update::Timeout(reason) => self.mark_timeout(&reason),
         }
     }
 
@@ -112,14 +114,13 @@ impl Inventory {
                 self.remove(Kind::Volume, &key);
             }
             ObjectChange::Gone(kind, key) => self.remove(kind, &key),
+            ObjectChange::PutKind(status) => self.put_kind(status),
+            ObjectChange::GoneKind(name) => self.remove_kind(&name),
             ObjectChange::GoneCustom(kind, key) => {
                 if let Some(table) = self.customs.get_mut(&kind) {
                     table.remove(&key);
                     self.changes.record_in(&key.namespace);
                     self.changes.record_kind(None);
-                    if kind == KIND_RECORD {
-                        self.changes.record_global();
-                    }
                 }
             }
         }
@@ -127,13 +128,6 @@ impl Inventory {
 
     /// Inserts or replaces an object.
     pub fn put(&mut self, object: Object) {
-        if let Some((installation, details)) = PveDetails::of_record(&object) {
-            Arc::make_mut(&mut self.pve_details).insert(installation, Arc::new(details));
-            return;
-        }
-        if let Some(list) = KeyList::of_record(&object) {
-            return self.put_key_list(list);
-        }
         if !self.is_repeat(&object) && !self.is_same_crash(&object) {
             self.changes.record_object(&object);
         }

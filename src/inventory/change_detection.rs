@@ -67,7 +67,11 @@ pub(super) fn effect_of(inventory: &Inventory, update: &Update) -> UpdateEffect 
                 UpdateEffect::Facts
             }
         }
-        Update::Listed { .. } | Update::AppsListed { .. } => UpdateEffect::Facts,
+        Update::Listed { .. }
+        | Update::AppsListed { .. }
+        | Update::ProxmoxDetails(..)
+        | Update::SealingKeys(_) => UpdateEffect::Facts,
+        Update::Timeout(_) => UpdateEffect::None,
         Update::PodRows(_) => {
             UpdateEffect::facts_unless(inventory.freshness(Kind::Pod).is_complete())
         }

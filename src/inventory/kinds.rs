@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::{Inventory, SourceId, Table, sealing_keys::SEALING_KEYS};
 use crate::domain::{
-    ApiKind, CompactSort, Custom, Freshness, KIND_RECORD, Kind, ObjectRef, ReadState, Text,
+    ApiKind, CompactSort, Custom, Freshness, Kind, KindStatus, ObjectRef, ReadState, Text,
     UNDISCOVERED_KINDS, group_of, known_kind,
 };
 
@@ -13,8 +13,8 @@ impl Inventory {
     pub(crate) fn is_listed(&self, kind: &str) -> bool {
         match Kind::parse(kind) {
             Some(kind) => self.freshness(kind).is_complete(),
-            None => match self.custom(KIND_RECORD).and_then(|all| all.find("", kind)) {
-                Some(record) => ReadState::from_record(record) == Some(ReadState::Listed),
+            None => match self.kinds.get(kind) {
+                Some(status) => status.state == ReadState::Listed,
                 None => self.is_dump() && self.custom(kind).is_some_and(|table| !table.is_empty()),
             },
         }
@@ -36,12 +36,12 @@ impl Inventory {
     /// Whether a kind is outside [`Kind::ALL`] and, as far as known, belongs to an operator rather
     /// than to Kubernetes.
     pub(crate) fn is_operator_kind(&self, kind: &str) -> bool {
-        let record = self.custom(KIND_RECORD).and_then(|all| all.find("", kind));
+        let discovered = self
+            .kinds
+            .get(kind)
+            .map(|status| status.kind.group.as_str());
         let object = self.custom(kind).and_then(Table::example);
-        let group = record
-            .and_then(|record| ApiKind::from_record(record))
-            .map(|api_kind| api_kind.group);
-        let group = group.or_else(|| Some(group_of(&object?.api_version).to_owned()));
+        let group = discovered.or_else(|| Some(group_of(&object?.api_version)));
         Kind::parse(kind).is_none()
             && group.is_none_or(|group| group.contains('.') && !group.ends_with(".k8s.io"))
     }
@@ -49,10 +49,10 @@ impl Inventory {
     /// The kinds that the server has and that were not read, or only in part, each with the reason.
     pub(crate) fn unread_kinds(&self) -> Vec<(Text, String)> {
         let unread = |kind: &Kind| Some((kind.as_str().into(), self.incomplete_reason(*kind)?));
-        let others = self.records().filter_map(|record| {
-            let reason = ReadState::from_record(record)?.incomplete_reason()?;
-            Some((record.meta.name().clone(), reason))
-        });
+        let others = self
+            .kinds
+            .iter()
+            .filter_map(|(name, status)| Some((name.clone(), status.state.incomplete_reason()?)));
         let keys = self
             .key_lists()
             .filter_map(|list| Some((SEALING_KEYS.into(), list.why_not_read()?)));
@@ -69,10 +69,11 @@ impl Inventory {
                 _ => self.incomplete_reason(kind),
             };
         }
-        let records = self.custom(KIND_RECORD)?;
-        let record = records.find("", kind);
-        let record = record.or_else(|| records.find("", UNDISCOVERED_KINDS))?;
-        match ReadState::from_record(record)? {
+        let status = self
+            .kinds
+            .get(kind)
+            .or_else(|| self.kinds.get(UNDISCOVERED_KINDS))?;
+        match &status.state {
             ReadState::Loading => None,
             state => state.incomplete_reason(),
         }
@@ -80,11 +81,7 @@ impl Inventory {
 
     /// The objects of all kinds that have no struct of their own.
     pub(crate) fn custom_objects(&self) -> impl Iterator<Item = &Arc<Custom>> {
-        let tables = self
-            .customs
-            .iter()
-            .filter(|(kind, _)| **kind != KIND_RECORD);
-        tables.flat_map(|(_, table)| table.iter())
+        self.customs.values().flat_map(|table| table.iter())
     }
 
     /// Like `custom_objects`, but for one namespace.
@@ -92,30 +89,28 @@ impl Inventory {
         &'a self,
         namespace: &'a str,
     ) -> impl Iterator<Item = &'a Arc<Custom>> {
-        let tables = self
-            .customs
-            .iter()
-            .filter(|(kind, _)| **kind != KIND_RECORD);
-        tables.flat_map(|(_, table)| table.in_namespace(namespace))
+        self.customs
+            .values()
+            .flat_map(|table| table.in_namespace(namespace))
     }
 
     /// Returns the discovered kinds and their read states.
     pub(crate) fn discovered_kinds(&self) -> impl Iterator<Item = (ApiKind, ReadState)> {
-        self.records()
-            .filter_map(|record| ApiKind::from_record(record).zip(ReadState::from_record(record)))
+        self.kinds
+            .values()
+            .map(|status| (status.kind.clone(), status.state.clone()))
     }
 
     /// Describes the kind with this name, if discovery found it or it is in [`Kind::ALL`].
     pub(crate) fn api_kind(&self, name: &str) -> Option<ApiKind> {
-        let record = self.custom(KIND_RECORD).and_then(|all| all.find("", name));
-        let discovered = record.and_then(|record| ApiKind::from_record(record));
+        let discovered = self.kinds.get(name).map(|status| status.kind.clone());
         discovered.or_else(|| Kind::parse(name).map(ApiKind::of))
     }
 
     /// Whether discovery has shown that the cluster does not serve a kind, and so has no such object.
     pub(crate) fn lacks_kind(&self, kind: &str, group: &str) -> bool {
         let mut is_discovered = false;
-        for (known, _) in self.discovered_kinds() {
+        for known in self.kinds.values().map(|status| &status.kind) {
             is_discovered |= known.kind == Kind::Pod.as_str();
             if known.group == group
                 && (known.kind == kind || ApiKind::names_stale_group(&known.name))
@@ -137,10 +132,7 @@ impl Inventory {
     /// Returns the inventory's name for a kind of a group, as an owner reference or Argo CD gives it.
     pub(crate) fn kind_in_group(&self, kind: &Text, group: &str) -> Text {
         let qualified = format!("{kind}.{group}");
-        let record = self
-            .custom(KIND_RECORD)
-            .and_then(|all| all.find("", &qualified));
-        if record.is_some() || self.custom(&qualified).is_some() {
+        if self.kinds.contains_key(qualified.as_str()) || self.custom(&qualified).is_some() {
             qualified.as_str().into()
         } else {
             kind.clone()
@@ -166,11 +158,7 @@ impl Inventory {
 
     /// Describes the kinds of the custom objects without discovery.
     pub(crate) fn stored_kinds(&self) -> impl Iterator<Item = ApiKind> {
-        let stored = self
-            .customs
-            .iter()
-            .filter(|(name, _)| **name != KIND_RECORD);
-        stored.filter_map(|(name, table)| {
+        self.customs.iter().filter_map(|(name, table)| {
             Some(ApiKind::guessed(
                 name,
                 group_of(&table.example()?.api_version),
@@ -203,10 +191,30 @@ impl Inventory {
         names
     }
 
-    pub(super) fn records(&self) -> impl Iterator<Item = &Arc<Custom>> {
-        self.custom(KIND_RECORD)
-            .into_iter()
-            .flat_map(|table| table.iter())
+    /// Whether a source has begun to report the kinds of a cluster.
+    pub(crate) fn has_discovered_kinds(&self) -> bool {
+        !self.kinds.is_empty()
+    }
+
+    pub(crate) fn put_kind(&mut self, status: impl Into<Arc<KindStatus>>) {
+        let status = status.into();
+        if self.kinds.get(&status.kind.name) != Some(&status) {
+            Arc::make_mut(&mut self.kinds).insert(status.kind.name.clone(), status);
+            self.record_kind_change();
+        }
+    }
+
+    pub(super) fn remove_kind(&mut self, name: &str) {
+        if Arc::make_mut(&mut self.kinds).remove(name).is_some() {
+            self.record_kind_change();
+        }
+    }
+
+    /// Asking for a kind is not recorded, so every result may depend on it.
+    fn record_kind_change(&mut self) {
+        self.changes.record_in(&Text::new());
+        self.changes.record_kind(None);
+        self.changes.record_global();
     }
 
     /// Whether the objects come from files.

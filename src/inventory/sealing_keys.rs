@@ -3,19 +3,16 @@
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
-use serde_json::json;
 
 use super::Inventory;
-use crate::domain::{Custom, Kind, Labels, Lookup, Meta, Object, ReadState, Text, Time};
+use crate::domain::{Kind, Labels, Lookup, Meta, ReadState, Text, Time};
 
 pub(crate) const SEALING_KEY_LABEL: &str = "sealedsecrets.bitnami.com/sealed-secrets-key";
 /// The name of the keys among the kinds that were not read.
 pub(super) const SEALING_KEYS: &str = "sealing keys";
-/// The kind of the object in which a source sends a [`KeyList`]. No API can serve such a kind.
-const RECORD: &str = "(sealing keys)";
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct SealingKey {
+pub struct SealingKey {
     pub name: Text,
     pub created: Option<Time>,
     labels: Vec<(Text, Text)>,
@@ -49,7 +46,7 @@ impl SealingKey {
 
 /// A key that a watch has seen go.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct DeletedKey {
+pub struct DeletedKey {
     pub name: Text,
     /// The last time at which it is known to have existed.
     pub seen: Time,
@@ -57,7 +54,7 @@ pub(crate) struct DeletedKey {
 
 /// The keys in the namespace of a controller.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct KeyList {
+pub struct KeyList {
     pub namespace: Text,
     pub state: ReadState,
     pub present: Vec<SealingKey>,
@@ -93,22 +90,6 @@ impl KeyList {
                 self.namespace
             )),
             state => state.incomplete_reason(),
-        }
-    }
-
-    /// Returns the object in which it is sent to the inventory.
-    pub(crate) fn record(&self) -> Object {
-        Object::Custom(Arc::new(Custom {
-            kind: RECORD.into(),
-            body: json!(self),
-            ..Custom::default()
-        }))
-    }
-
-    pub(super) fn of_record(object: &Object) -> Option<Self> {
-        match object {
-            Object::Custom(record) if record.kind == RECORD => Self::deserialize(&record.body).ok(),
-            _ => None,
         }
     }
 }

@@ -72,6 +72,8 @@ pub struct Inventory {
     /// end marker.
     pub(super) awaited_apps: Arc<BTreeMap<Text, std::collections::BTreeSet<Key>>>,
     pub(super) freshness: Arc<BTreeMap<Kind, Freshness>>,
+    /// The discovered kinds, by their name in the inventory.
+    pub(super) kinds: Arc<BTreeMap<Text, Arc<KindStatus>>>,
     /// The namespaces of the kinds that may be read only in some. Stale data does not say.
     pub(super) readable_in: Arc<BTreeMap<Kind, Vec<Text>>>,
     pub(super) described: Arc<std::collections::BTreeSet<ObjectRef>>,

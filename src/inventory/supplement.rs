@@ -3,12 +3,14 @@
 use std::{collections::BTreeSet, sync::Arc};
 
 use super::{Inventory, ObjectChange, Update};
-use crate::domain::{Kind, Lookup, Object, ObjectRef, Text};
+use crate::domain::{Kind, KindStatus, Lookup, Object, ObjectRef, Text};
 
 /// Objects that are added to a copy of the inventory while a change is planned.
 #[derive(Clone, Debug, Default)]
 pub struct Supplement {
     pub objects: Vec<Object>,
+    /// The kinds of which all objects are among them.
+    pub kinds: Vec<KindStatus>,
     /// What could not be read, each with the reason.
     pub unread: Vec<String>,
 }
@@ -69,6 +71,9 @@ impl Inventory {
         let mut inventory = self.clone();
         for object in &supplement.objects {
             inventory.put(object.clone());
+        }
+        for status in &supplement.kinds {
+            inventory.put_kind(status.clone());
         }
         inventory
     }

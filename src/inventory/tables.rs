@@ -3,9 +3,7 @@
 use std::sync::Arc;
 
 use super::{Inventory, Table};
-use crate::domain::{
-    HasMeta, KIND_RECORD, Key, Kind, Object, ObjectRef, Recorder, Workload, WorkloadKind,
-};
+use crate::domain::{HasMeta, Key, Kind, Object, ObjectRef, Recorder, Workload, WorkloadKind};
 
 /// Generates the methods that work on all tables from one list. Four kinds are workloads; kinds
 /// that are not listed are stored as custom objects.
@@ -47,7 +45,7 @@ macro_rules! tables {
                     all.extend(rows(&self.$table, namespace).map(Object::$kind));
                 } )*
                 $( all.extend(rows(&self.$workloads, namespace).map(Object::Workload)); )*
-                for (_, table) in self.customs.iter().filter(|(kind, _)| **kind != KIND_RECORD) {
+                for table in self.customs.values() {
                     all.extend(rows(table, namespace).map(Object::Custom));
                 }
                 let listed = self.details.listed_in(namespace);
@@ -82,9 +80,9 @@ macro_rules! tables {
                     Object::Custom(object) => {
                         let is_new_kind = !self.customs.contains_key(&object.kind);
                         let table = self.customs.entry(object.kind.clone()).or_default();
-                        let old = table.put(object.clone());
+                        table.put(object);
                         // Asking for a kind is not recorded, so every result may depend on it.
-                        if is_new_kind || object.kind == KIND_RECORD && old != Some(object) {
+                        if is_new_kind {
                             self.changes.record_global();
                         }
                     }

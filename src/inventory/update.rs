@@ -2,13 +2,14 @@
 
 use std::sync::Arc;
 
-use super::{Identity, SourceId, SourceStatus};
+use super::{Identity, KeyList, SourceId, SourceStatus};
 use crate::domain::{
-    Freshness, Key, Kind, NodeUsage, Object, PodRow, PodUsage, ProbeState, PveState, Text,
-    VolumeUsage,
+    Freshness, Key, Kind, KindStatus, NodeUsage, Object, PodRow, PodUsage, ProbeState, PveDetails,
+    PveState, Text, VolumeUsage,
 };
 
-/// A change of one object.
+/// A change of one object, or of the status of a kind. The two travel in one batch, so that a kind
+/// is never seen as listed without its objects.
 #[derive(Clone, Debug)]
 pub enum ObjectChange {
     /// The object was added or modified.
@@ -18,6 +19,10 @@ pub enum ObjectChange {
     /// A custom object of the named kind was deleted. Dumps can contain kinds that are not watched
     /// live.
     GoneCustom(Text, Key),
+    /// A kind was discovered, or its read state changed.
+    PutKind(Arc<KindStatus>),
+    /// The kind with this name is not served any more.
+    GoneKind(Text),
 }
 
 /// A message from a source to the owner of the inventory.
@@ -65,6 +70,12 @@ pub enum Update {
     },
     /// A Proxmox VE installation.
     Proxmox(Text, Arc<PveState>),
+    /// The further data of a Proxmox VE installation.
+    ProxmoxDetails(Text, Arc<PveDetails>),
     /// Probes.
     Probes(Vec<ProbeState>),
+    /// The keys of Sealed Secrets in one namespace.
+    SealingKeys(KeyList),
+    /// Marks a reason, which is reported next, as a time-out of this program.
+    Timeout(Text),
 }

@@ -56,7 +56,7 @@ pub(crate) struct NoResponse(pub Duration);
 /// Tells the inventory that a reason, which is reported next, is a time-out.
 pub(super) async fn mark_timeout(tx: &mpsc::Sender<Update>, reason: &str) {
     // That report finds out if the receiver was dropped.
-    tx.send(Update::timeout(reason)).await.ok();
+    tx.send(Update::Timeout(reason.into())).await.ok();
 }
 
 /// Returns the time that a request takes, if it succeeds.

@@ -1,19 +1,13 @@
 //! Discovery information and read state of a kind.
-//!
-//! Sources pass both to the inventory as records: custom objects of the reserved kind
-//! [`KIND_RECORD`].
 
 use serde::{Deserialize, Serialize};
-use serde_json::json;
 
-use crate::domain::{Custom, Key, Kind, Meta, Text};
+use crate::domain::{Kind, Text};
 
-/// The kind of the records. No API can serve a kind of this name.
-pub(crate) const KIND_RECORD: &str = "(kind)";
-/// The name of the record that stands for all other kinds until discovery completes.
+/// The name of the placeholder that stands for all other kinds until discovery completes.
 pub(crate) const UNDISCOVERED_KINDS: &str = "custom resources";
 
-/// The start of the name of the record that stands for the unknown kinds of a group.
+/// The start of the name of the placeholder that stands for the unknown kinds of a group.
 const STALE_GROUP: &str = "API group ";
 
 /// Short names of common kinds, for dumps, which have no discovery.
@@ -49,8 +43,8 @@ const CREDENTIALS: [&str; 4] = [
 ];
 
 /// A kind that a server or a dump has.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct ApiKind {
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ApiKind {
     /// Its name in the inventory: the kind, with the group appended where that is needed.
     pub name: Text,
     /// Kind, as manifests write it.
@@ -62,7 +56,6 @@ pub(crate) struct ApiKind {
     /// Plural in paths.
     pub plural: String,
     /// Singular; empty if it is not known.
-    #[serde(default)]
     pub singular: String,
     /// Short names.
     pub short_names: Vec<String>,
@@ -73,13 +66,12 @@ pub(crate) struct ApiKind {
     /// Whether it has a status subresource.
     pub has_status: bool,
     /// Whether it is in the category `all`, as in `oc get all`.
-    #[serde(default)]
     pub is_in_all: bool,
 }
 
 /// Progress of reading the objects of a kind.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum ReadState {
+pub enum ReadState {
     /// The kind is in [`Kind::ALL`], so its state is tracked by its `Freshness`.
     Core,
     /// Its first list is not complete yet.
@@ -94,6 +86,13 @@ pub(crate) enum ReadState {
     TooLarge,
     /// It is deliberately not watched, with the reason.
     NotWatched(String),
+}
+
+/// A discovered kind, and how far its objects were read.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct KindStatus {
+    pub kind: ApiKind,
+    pub state: ReadState,
 }
 
 impl ApiKind {
@@ -196,38 +195,9 @@ impl ApiKind {
         let name: String = url::form_urlencoded::byte_serialize(name.as_bytes()).collect();
         format!("{}/{}", self.path(namespace), name.replace('+', "%20"))
     }
-
-    /// The key of its record.
-    pub(crate) fn record_key(&self) -> Key {
-        Key::new("", &self.name)
-    }
-
-    /// Builds the record that describes this kind to the inventory.
-    pub(crate) fn record(&self, state: &ReadState) -> Custom {
-        Custom {
-            meta: Meta {
-                key: self.record_key(),
-                ..Meta::default()
-            },
-            kind: KIND_RECORD.into(),
-            // The description is rarely read, and takes a tenth of the memory as a string.
-            body: json!([state, json!(self).to_string()]),
-            ..Custom::default()
-        }
-    }
-
-    /// The kind that a record describes.
-    pub(crate) fn from_record(record: &Custom) -> Option<Self> {
-        serde_json::from_str(record.body.get(1)?.as_str()?).ok()
-    }
 }
 
 impl ReadState {
-    /// The state that a record holds.
-    pub(crate) fn from_record(record: &Custom) -> Option<Self> {
-        Self::deserialize(record.body.get(0)?).ok()
-    }
-
     /// Returns the reason why not all objects are known; `None` if they are, or if the kind's
     /// `Freshness` tracks that.
     pub(crate) fn incomplete_reason(&self) -> Option<String> {
@@ -272,13 +242,5 @@ mod tests {
             ApiKind::guessed("IngressClass", "").plural,
             "ingressclasses"
         );
-    }
-
-    #[test]
-    fn record_round_trips() {
-        let (kind, state) = (ApiKind::of(Kind::Job), ReadState::Failed("503".into()));
-        let record = kind.record(&state);
-        assert_eq!(ApiKind::from_record(&record), Some(kind));
-        assert_eq!(ReadState::from_record(&record), Some(state));
     }
 }

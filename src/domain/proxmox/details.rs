@@ -1,26 +1,19 @@
 //! The data of a Proxmox VE installation that the public structs have no place for.
-//!
-//! Neither they nor `Update` can grow, so a source sends it as a record, as discovery sends a kind.
 
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use serde_json::json;
 
 use crate::domain::{
-    Archive, Custom, Key, Lookup, Meta, Object, PackageUpdates, PhysicalDisk, PveStorage, Text,
-    ThinPool, ZfsPool,
+    Archive, Lookup, PackageUpdates, PhysicalDisk, PveStorage, Text, ThinPool, ZfsPool,
 };
-
-/// The kind of the records. No API can serve a kind of this name.
-const RECORD: &str = "(proxmox)";
 
 const NOT_READ: Text = arcstr::literal!("not read");
 
 /// Further data of one installation.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct PveDetails {
+pub struct PveDetails {
     pub hosts: BTreeMap<Text, HostDetails>,
     /// By VMID. A guest with nothing to add has no entry.
     pub guests: BTreeMap<u32, GuestDetails>,
@@ -33,7 +26,7 @@ pub(crate) struct PveDetails {
 /// The hardware and the packages of a host.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct HostDetails {
+pub struct HostDetails {
     /// Whether it answered the last request for its status, which does not depend on pvestatd.
     pub responds: bool,
     /// Absent if ZFS is not installed.
@@ -47,7 +40,7 @@ pub(crate) struct HostDetails {
 /// Further data of a guest.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct GuestDetails {
+pub struct GuestDetails {
     /// The status that it gives when asked, if its host reports none.
     pub own_status: Option<Text>,
     /// The settings that change at its next start, each with its new value or none.
@@ -109,30 +102,5 @@ impl PveDetails {
     pub(crate) fn is_in_pool(&self, storage: &PveStorage, pool: &str) -> bool {
         let own = self.storage_pools.get(&storage.name);
         own.is_some_and(|own| **own == *pool)
-    }
-
-    /// Builds the record that carries them to the inventory.
-    pub(crate) fn record(&self, installation: &str) -> Object {
-        let record = Custom {
-            meta: Meta {
-                key: Key::new("", installation),
-                ..Meta::default()
-            },
-            kind: RECORD.into(),
-            body: json!(self),
-            ..Custom::default()
-        };
-        Object::Custom(record.into())
-    }
-
-    /// The installation and the details, if an object is such a record.
-    pub(crate) fn of_record(object: &Object) -> Option<(Text, Self)> {
-        match object {
-            Object::Custom(record) if record.kind == RECORD => {
-                let details = Self::deserialize(&record.body).unwrap_or_default();
-                Some((record.meta.key.name.clone(), details))
-            }
-            _ => None,
-        }
     }
 }

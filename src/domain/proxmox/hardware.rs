@@ -6,7 +6,7 @@ use crate::domain::{Text, bytes, counted};
 
 /// A ZFS pool.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct ZfsPool {
+pub struct ZfsPool {
     pub name: Text,
     /// `ONLINE`, `DEGRADED`, `SUSPENDED`, …
     pub health: Text,
@@ -42,7 +42,7 @@ impl ZfsPool {
 
 /// Bytes in use, and the size.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Fill {
+pub struct Fill {
     pub used: u64,
     pub total: u64,
 }
@@ -78,7 +78,7 @@ impl Fill {
 
 /// An LVM thin pool. Writes to its volumes fail when its data or its metadata is full.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct ThinPool {
+pub struct ThinPool {
     /// With its volume group, as in `pve/data`.
     pub name: Text,
     pub data: Option<Fill>,
@@ -104,7 +104,7 @@ impl ThinPool {
 
 /// A disk of a host.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct PhysicalDisk {
+pub struct PhysicalDisk {
     /// Such as `/dev/sda`.
     pub path: Text,
     pub model: Text,
@@ -131,7 +131,7 @@ impl PhysicalDisk {
 
 /// The package updates that a host knew of at its last `apt update`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct PackageUpdates {
+pub struct PackageUpdates {
     pub count: usize,
     /// The installed and the available version of Proxmox VE, if they differ.
     pub release: Option<(Text, Text)>,

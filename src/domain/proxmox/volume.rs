@@ -13,7 +13,7 @@ const DISK_KEYS: [&str; 6] = ["ide", "sata", "scsi", "virtio", "efidisk", "tpmst
 
 /// A disk, a mount point or an unused volume in a guest's configuration.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct GuestVolume {
+pub struct GuestVolume {
     /// Its key in the configuration, such as `mp0` or `scsi1`.
     pub key: Text,
     /// `STORAGE:NAME`, or a path on the host.
@@ -26,7 +26,7 @@ pub(crate) struct GuestVolume {
 
 /// The reason why a guest's backup does not count for one of its volumes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum BackupGap {
+pub enum BackupGap {
     /// A mount point without `backup=1`.
     NotEnabled,
     /// A disk with `backup=0`.
@@ -40,7 +40,7 @@ pub(crate) enum BackupGap {
 
 /// What is known about the volumes in a guest's newest usable backup.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum Archive {
+pub enum Archive {
     /// It was not looked into, so only the guest's configuration tells.
     #[default]
     NotRead,

@@ -106,9 +106,8 @@ impl Inventory {
             };
             Some((Part::Kind(kind.as_str().into()), missing))
         });
-        let others = self.records().filter_map(|record| {
-            let missing = unfinished(&ReadState::from_record(record)?)?;
-            Some((Part::Kind(record.meta.name().clone()), missing))
+        let others = self.kinds.iter().filter_map(|(name, status)| {
+            Some((Part::Kind(name.clone()), unfinished(&status.state)?))
         });
         let keys = self
             .key_lists()

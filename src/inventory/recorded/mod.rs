@@ -8,7 +8,7 @@ mod cached;
 use std::{collections::BTreeSet, sync::Arc};
 
 use super::{Inventory, RequestTotals};
-use crate::domain::{KIND_RECORD, Key, ProbeState, PveDetails, PveState, Recorder, VolumeUsage};
+use crate::domain::{Key, ProbeState, PveDetails, PveState, Recorder, VolumeUsage};
 
 pub(crate) use cached::Cached;
 
@@ -17,10 +17,8 @@ impl Inventory {
     pub(crate) fn recorded_by(&self, recorder: &Recorder) -> Self {
         let mut clone = self.clone();
         clone.record_tables(recorder);
-        for (kind, table) in &mut clone.customs {
-            if *kind != KIND_RECORD {
-                table.recorder = recorder.clone();
-            }
+        for table in clone.customs.values_mut() {
+            table.recorder = recorder.clone();
         }
         clone.indexes.record(recorder);
         clone.details.recorder = recorder.clone();

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use crate::{
-    domain::{ApiKind, Custom, Key, Object, ObjectRef, Profile, ReadState, Time},
+    domain::{ApiKind, Custom, Key, KindStatus, Object, ObjectRef, Profile, ReadState, Time},
     inventory::Inventory,
     redbutton::{DataAtRisk, OperationPlan, Tier, operation::Operation, plan_operation},
     sources::dump,
@@ -50,7 +50,10 @@ fn discover(inventory: &mut Inventory, name: &str, group: &str, key: &str) -> Ob
         namespaced: !namespace.is_empty(),
         ..ApiKind::guessed(name, group)
     };
-    inventory.put(Object::Custom(kind.record(&ReadState::Listed).into()));
+    inventory.put_kind(KindStatus {
+        kind,
+        state: ReadState::Listed,
+    });
     let mut custom = Custom {
         kind: name.into(),
         ..Custom::default()

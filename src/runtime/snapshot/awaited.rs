@@ -8,7 +8,7 @@ use std::{
 use tokio::time::Instant;
 
 use crate::{
-    domain::{CompactSort, KIND_RECORD, join_truncated},
+    domain::{CompactSort, join_truncated},
     inventory::{Backend, Inventory, Part, ReadStage, SourceId, Unanswered},
     runtime::context::Ctx,
 };
@@ -90,7 +90,7 @@ pub(super) fn list(inventory: &Inventory, ctx: &Ctx, limits: &Limits) -> Vec<Awa
         .collect();
     if !record.is_cluster_unavailable() {
         let mut add = |part, limit| all.push(Awaited::new(Backend::Kubernetes, part, limit));
-        if is_discovered(inventory) && inventory.identity.server.is_empty() {
+        if inventory.has_discovered_kinds() && inventory.identity.server.is_empty() {
             add("the user's name", limits.list);
         }
         for id in usage_sources(inventory, ctx) {
@@ -111,13 +111,9 @@ pub(super) fn usage_sources(inventory: &Inventory, ctx: &Ctx) -> Vec<SourceId> {
     // the metrics source reports its state even if it is disabled
     let mut all = vec![SourceId::Metrics];
     all.extend((!ctx.config.kube.no_kubelet_stats).then_some(SourceId::Kubelets));
-    all.retain(|id| is_discovered(inventory) && !inventory.sources.contains_key(id));
+    // nothing else is asked of a cluster before its first discovery has succeeded
+    all.retain(|id| inventory.has_discovered_kinds() && !inventory.sources.contains_key(id));
     all
-}
-
-/// Whether the first discovery has succeeded. Nothing else is asked of a cluster before that.
-fn is_discovered(inventory: &Inventory) -> bool {
-    inventory.custom(KIND_RECORD).is_some()
 }
 
 /// Names what is awaited: `Kubernetes (pods, jobs and 3 more), Proxmox VE home`.

@@ -112,9 +112,7 @@ impl CaptureExtras {
             ]);
         }
         for (name, details) in self.proxmox_details {
-            out.push(Update::Changes(vec![ObjectChange::Put(
-                details.record(&name),
-            )]));
+            out.push(Update::ProxmoxDetails(name, Arc::new(details)));
         }
         for (name, mut state) in self.proxmox {
             state.stop_reading();

@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, sync::Arc};
 
 use crate::{
-    domain::{ApiKind, Custom, Object, ReadState, group_of, kind_name_among},
+    domain::{ApiKind, Custom, KindStatus, Object, ReadState, group_of, kind_name_among},
     inventory::Inventory,
 };
 
@@ -30,7 +30,10 @@ impl OtherKinds {
             let all = kinds.iter().map(|(kind, group)| (&**kind, &**group));
             let api_kind = ApiKind::guessed(&kind_name_among(&kind, &group, all), &group);
             if objects.is_empty() {
-                inventory.put(Object::Custom(api_kind.record(&ReadState::Listed).into()));
+                inventory.put_kind(KindStatus {
+                    kind: api_kind.clone(),
+                    state: ReadState::Listed,
+                });
             }
             for mut object in objects {
                 if object.kind != api_kind.name {

@@ -17,7 +17,7 @@ use super::{
     wire,
 };
 use crate::{
-    domain::{Denial, Freshness, Kind, Lookup, Object, ObjectRef, ReadState, Text},
+    domain::{Denial, Freshness, Kind, KindStatus, Lookup, Object, ObjectRef, ReadState, Text},
     inventory::{Basis, Inventory, Update},
 };
 
@@ -184,9 +184,10 @@ fn mark_forbidden(inventory: &mut Inventory, kind: &str, denial: &Denial) {
             kind,
             Freshness::Forbidden(denial.clone()),
         )),
-        (None, Some(kind)) => {
-            inventory.put(Object::Custom(kind.record(&ReadState::Forbidden).into()))
-        }
+        (None, Some(kind)) => inventory.put_kind(KindStatus {
+            kind,
+            state: ReadState::Forbidden,
+        }),
         (None, None) => {}
     }
 }

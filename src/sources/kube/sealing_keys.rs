@@ -151,9 +151,9 @@ impl KeySubscriber {
     async fn send(&mut self) {
         if self.sent.as_ref() != Some(&self.list) {
             self.sent = Some(self.list.clone());
-            let change = ObjectChange::Put(self.list.record());
+            let update = Update::SealingKeys(self.list.clone());
             // The driver ends once the receiver is dropped.
-            self.tx.send(Update::Changes(vec![change])).await.ok();
+            self.tx.send(update).await.ok();
         }
     }
 }

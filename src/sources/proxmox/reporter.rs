@@ -7,7 +7,7 @@ use tokio::sync::mpsc;
 use super::{client::PveError, installation::InstallationState, settings::ProxmoxSettings};
 use crate::{
     domain::{PveDetails, PveState, Text, Time},
-    inventory::{ObjectChange, SourceId, SourceState, SourceStatus, Update},
+    inventory::{SourceId, SourceState, SourceStatus, Update},
     sources::{state_log::StateLog, timeout::mark_timeout},
 };
 
@@ -49,9 +49,9 @@ impl Reporter {
             mark_timeout(&self.tx, gap).await;
         }
         if details != self.details {
-            let record = ObjectChange::Put(details.record(&self.name));
+            let update = Update::ProxmoxDetails(self.name.clone(), Arc::new(details.clone()));
             self.details = details;
-            if self.tx.send(Update::Changes(vec![record])).await.is_err() {
+            if self.tx.send(update).await.is_err() {
                 return false;
             }
         }

@@ -9,7 +9,7 @@ use super::{
     update::on_reply,
 };
 use crate::{
-    domain::{ApiKind, Denial, Freshness, Key, Kind, Meta, Object, Profile, ReadState, Time},
+    domain::{ApiKind, Denial, Freshness, Key, Kind, KindStatus, Meta, Profile, ReadState, Time},
     inventory::{
         ColumnContent, ServerCell, ServerColumn, ServerRow, ServerTable, TableQuery, Update,
     },
@@ -40,8 +40,10 @@ fn app() -> App {
         ("Volume", "longhorn.io"),
         ("Task", "tekton.dev"),
     ] {
-        let record = kind(name, group).record(&ReadState::Listed);
-        app.inventory.put(Object::Custom(Arc::new(record)));
+        app.inventory.put_kind(KindStatus {
+            kind: kind(name, group),
+            state: ReadState::Listed,
+        });
     }
     app
 }
@@ -255,8 +257,10 @@ fn an_alias_of_k9s_never_hides_a_kind() {
         ..kind("Rollout", "argoproj.io")
     };
     for kind in [rollout, kind("ServiceAccount", "")] {
-        let record = kind.record(&ReadState::Listed);
-        app.inventory.put(Object::Custom(Arc::new(record)));
+        app.inventory.put_kind(KindStatus {
+            kind,
+            state: ReadState::Listed,
+        });
     }
     for (typed, name) in [("ro", "ro"), ("pu", "pu"), ("sec", "secrets")] {
         press(&mut app, &format!(":{typed}\r"));

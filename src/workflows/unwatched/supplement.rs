@@ -1,12 +1,12 @@
 //! Reads what the plan of a deletion needs beyond the inventory.
 
-use std::{collections::BTreeSet, sync::Arc};
+use std::collections::BTreeSet;
 
 use futures::{StreamExt, stream};
 
 use super::owners::{LookupError, MAX_DEPTH, fetch};
 use crate::{
-    domain::{Kind, Meta, Object, ObjectRef, ReadState},
+    domain::{Kind, KindStatus, Meta, Object, ObjectRef, ReadState},
     inventory::{Inventory, Supplement},
     redbutton::CRD,
     sources::kube::KubeReader,
@@ -70,8 +70,8 @@ async fn add_objects_of(
     let reason = match reader.list_metadata(&kind).await {
         Ok(Some(objects)) => {
             supplement.objects.extend(objects);
-            let record = kind.record(&ReadState::Listed);
-            return supplement.objects.push(Object::Custom(Arc::new(record)));
+            let state = ReadState::Listed;
+            return supplement.kinds.push(KindStatus { kind, state });
         }
         Ok(None) => "there are too many".to_owned(),
         Err(err) => err.to_string(),

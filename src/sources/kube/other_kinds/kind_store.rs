@@ -12,7 +12,7 @@ use tokio::sync::Mutex;
 use super::{
     requests::{Limit, List, ListError, unreadable},
     selection,
-    shared::{Shared, record},
+    shared::{Shared, put_kind},
 };
 use crate::{
     domain::{ApiKind, Custom, Key, Object, ReadState},
@@ -180,7 +180,7 @@ impl KindStore {
     }
 
     fn set_state(&self, sent: &mut SentState, state: ReadState) -> Option<ObjectChange> {
-        let change = (sent.state != state).then(|| record(&self.kind, &state));
+        let change = (sent.state != state).then(|| put_kind(self.kind.clone(), state.clone()));
         sent.state = state;
         change
     }

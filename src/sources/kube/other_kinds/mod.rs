@@ -31,12 +31,12 @@ use super::{
     translate::SharedTranslator,
 };
 use crate::{
-    domain::{ApiKind, CompactSort, KIND_RECORD, ReadState, Text, UNDISCOVERED_KINDS},
+    domain::{ApiKind, CompactSort, ReadState, Text, UNDISCOVERED_KINDS},
     inventory::{ObjectChange, Update},
     sources::timeout::mark_timeout,
 };
 use kind_store::KindStore;
-use shared::{Shared, record};
+use shared::{Shared, put_kind};
 
 pub(crate) use on_demand::FetchError;
 pub(super) use requests::unreadable;
@@ -65,10 +65,6 @@ fn undiscovered() -> ApiKind {
     }
 }
 
-fn remove_record(kind: &ApiKind) -> ObjectChange {
-    ObjectChange::GoneCustom(KIND_RECORD.into(), kind.record_key())
-}
-
 impl OtherKinds {
     pub(super) fn new(
         getter: Getter,
@@ -85,7 +81,7 @@ impl OtherKinds {
 
     /// Marks the other kinds as loading, so that the inventory is not mistaken for complete.
     pub(super) async fn announce(&self) {
-        let loading = record(&undiscovered(), &ReadState::Loading);
+        let loading = put_kind(undiscovered(), ReadState::Loading);
         self.shared.send(vec![loading]).await;
     }
 
@@ -108,7 +104,7 @@ impl OtherKinds {
                         }
                         let failed = ReadState::Failed(reason);
                         self.shared
-                            .send(vec![record(&undiscovered(), &failed)])
+                            .send(vec![put_kind(undiscovered(), failed)])
                             .await;
                     }
                     health::pause(&mut health, REDISCOVERY_DELAY).await;
@@ -152,7 +148,7 @@ impl OtherKinds {
     ) {
         let mut changes = Vec::new();
         if registered.is_empty() {
-            changes.push(remove_record(&undiscovered()));
+            changes.push(ObjectChange::GoneKind(UNDISCOVERED_KINDS.into()));
         }
         let removed: BTreeMap<_, _>;
         (*registered, removed) = std::mem::take(registered)
@@ -163,7 +159,7 @@ impl OtherKinds {
                 task.abort();
                 changes.extend(store.remove_all().await);
             }
-            changes.push(remove_record(&old.kind));
+            changes.push(ObjectChange::GoneKind(old.kind.name));
         }
         let is_new = |kind: &ApiKind| !registered.contains_key(&kind.name);
         let mut new: Vec<_> = kinds.into_iter().filter(is_new).collect();
@@ -171,7 +167,7 @@ impl OtherKinds {
         new.compact_sort_by_key(|kind| !selection::is_essential(kind));
         changes.extend(
             new.iter()
-                .map(|kind| record(kind, &selection::initial_state(kind))),
+                .map(|kind| put_kind(kind.clone(), selection::initial_state(kind))),
         );
         self.shared.send(changes).await;
         for kind in new {

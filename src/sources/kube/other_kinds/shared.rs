@@ -5,7 +5,7 @@ use std::sync::Arc;
 use tokio::sync::{Notify, Semaphore, mpsc, watch};
 
 use crate::{
-    domain::{ApiKind, Object, ReadState},
+    domain::{ApiKind, KindStatus, ReadState},
     inventory::{ObjectChange, Update},
     sources::kube::{
         client::{health::Health, http::Getter},
@@ -62,7 +62,7 @@ impl Shared {
     }
 }
 
-/// Returns the change that records the read state of a kind.
-pub(super) fn record(kind: &ApiKind, state: &ReadState) -> ObjectChange {
-    ObjectChange::Put(Object::Custom(Arc::new(kind.record(state))))
+/// Returns the change that reports the read state of a kind.
+pub(super) fn put_kind(kind: ApiKind, state: ReadState) -> ObjectChange {
+    ObjectChange::PutKind(Arc::new(KindStatus { kind, state }))
 }
