@@ -15,6 +15,12 @@ pub enum Lookup<T> {
     NotRead(Text),
 }
 
+impl<T> Default for Lookup<T> {
+    fn default() -> Self {
+        Self::NotRead(arcstr::literal!("not read"))
+    }
+}
+
 impl<T> Lookup<T> {
     /// Returns what was found. `None` is no evidence that it does not exist.
     pub(crate) fn found(self) -> Option<T> {

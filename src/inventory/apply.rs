@@ -58,9 +58,6 @@ impl Inventory {
             Update::Proxmox(name, state) => {
                 Arc::make_mut(&mut self.proxmox).insert(name, state);
             }
-            Update::ProxmoxDetails(name, details) => {
-                Arc::make_mut(&mut self.pve_details).insert(name, details);
-            }
             Update::Probes(probes) => self.probes = Arc::new(probes),
             Update::SealingKeys(list) => self.put_key_list(list),
             Update::Timeout(reason) => self.mark_timeout(&reason),

@@ -3,8 +3,8 @@
 
 use super::{Inventory, ObjectChange, SourceState, SourceStatus, Update};
 use crate::domain::{
-    ContainerState, ContainerStatus, Custom, Freshness, Kind, Node, NodeUsage, Object, Pod,
-    PveState, Text, VolumeUsage,
+    ContainerState, ContainerStatus, Custom, Freshness, Guest, Kind, Node, NodeUsage, Object, Pod,
+    PveNode, PveState, PveStorage, PveTask, Text, VolumeUsage,
 };
 
 /// No rule distinguishes counts of events or restarts above this.
@@ -67,10 +67,9 @@ pub(super) fn effect_of(inventory: &Inventory, update: &Update) -> UpdateEffect 
                 UpdateEffect::Facts
             }
         }
-        Update::Listed { .. }
-        | Update::AppsListed { .. }
-        | Update::ProxmoxDetails(..)
-        | Update::SealingKeys(_) => UpdateEffect::Facts,
+        Update::Listed { .. } | Update::AppsListed { .. } | Update::SealingKeys(_) => {
+            UpdateEffect::Facts
+        }
         Update::Timeout(_) => UpdateEffect::None,
         Update::PodRows(_) => {
             UpdateEffect::facts_unless(inventory.freshness(Kind::Pod).is_complete())
@@ -126,35 +125,34 @@ fn same_volume_usage(inventory: &Inventory, row: &VolumeUsage) -> bool {
         .is_some_and(|old| amounts(old) == amounts(row))
 }
 
-/// Whether the states of nodes, guests, storages, quorum and tasks are unchanged.
+/// Whether nodes, guests, storages, quorum and tasks are unchanged, apart from their usage.
 fn same_pve_status(old: &PveState, new: &PveState) -> bool {
-    let same_nodes = old.nodes.len() == new.nodes.len()
-        && old
-            .nodes
-            .iter()
-            .zip(&new.nodes)
-            .all(|(a, b)| (&a.name, &a.status) == (&b.name, &b.status));
-    let same_guests = old.guests.len() == new.guests.len()
-        && old.guests.iter().zip(&new.guests).all(|(a, b)| {
-            (a.id, &a.status, &a.lock, a.onboot) == (b.id, &b.status, &b.lock, b.onboot)
-        });
-    let same_storages = old.storages.len() == new.storages.len()
-        && old
-            .storages
-            .iter()
-            .zip(&new.storages)
-            .all(|(a, b)| (&a.name, a.active) == (&b.name, b.active));
-    same_nodes
-        && same_guests
-        && same_storages
+    let same_node = |a: &PveNode, b: &PveNode| {
+        (&a.name, &a.status, a.responds, &a.updates) == (&b.name, &b.status, b.responds, &b.updates)
+            && (&a.zfs_pools, &a.thin_pools, &a.disks) == (&b.zfs_pools, &b.thin_pools, &b.disks)
+    };
+    let same_guest = |a: &Guest, b: &Guest| {
+        (a.id, &a.status, &a.lock, a.onboot) == (b.id, &b.status, &b.lock, b.onboot)
+            && (&a.own_status, &a.pending, &a.archive) == (&b.own_status, &b.pending, &b.archive)
+            && (&a.unread_archive, &a.unread_backups) == (&b.unread_archive, &b.unread_backups)
+    };
+    let same_storage = |a: &PveStorage, b: &PveStorage| {
+        (&a.name, a.active, &a.pool) == (&b.name, b.active, &b.pool)
+    };
+    let same_task = |a: &PveTask, b: &PveTask| {
+        (&a.upid, &a.status, &a.error, &a.unread_log)
+            == (&b.upid, &b.status, &b.error, &b.unread_log)
+    };
+    all_same(&old.nodes, &new.nodes, same_node)
+        && all_same(&old.guests, &new.guests, same_guest)
+        && all_same(&old.storages, &new.storages, same_storage)
+        && all_same(&old.tasks, &new.tasks, same_task)
         && old.quorate == new.quorate
         && old.gaps == new.gaps
-        && old.tasks.len() == new.tasks.len()
-        && old
-            .tasks
-            .iter()
-            .zip(&new.tasks)
-            .all(|(a, b)| (&a.upid, &a.status, &a.error) == (&b.upid, &b.status, &b.error))
+}
+
+fn all_same<T>(old: &[T], new: &[T], is_same: impl Fn(&T, &T) -> bool) -> bool {
+    old.len() == new.len() && old.iter().zip(new).all(|(a, b)| is_same(a, b))
 }
 
 impl Inventory {

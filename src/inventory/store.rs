@@ -82,7 +82,6 @@ pub struct Inventory {
     pub(super) details: super::Details,
     /// The server's answers on whether single objects exist. They outrank the tables.
     pub(super) checked: Arc<BTreeMap<ObjectRef, Lookup<()>>>,
-    pub(super) pve_details: Arc<BTreeMap<Text, Arc<PveDetails>>>,
     pub(super) keeping: Arc<super::Keeping>,
     pub(super) lost_volumes: Arc<Vec<super::LostVolume>>,
     pub(super) volume_past: Arc<super::VolumePast>,

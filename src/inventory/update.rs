@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use super::{Identity, KeyList, SourceId, SourceStatus};
 use crate::domain::{
-    Freshness, Key, Kind, KindStatus, NodeUsage, Object, PodRow, PodUsage, ProbeState, PveDetails,
-    PveState, Text, VolumeUsage,
+    Freshness, Key, Kind, KindStatus, NodeUsage, Object, PodRow, PodUsage, ProbeState, PveState,
+    Text, VolumeUsage,
 };
 
 /// A change of one object, or of the status of a kind. The two travel in one batch, so that a kind
@@ -70,8 +70,6 @@ pub enum Update {
     },
     /// A Proxmox VE installation.
     Proxmox(Text, Arc<PveState>),
-    /// The further data of a Proxmox VE installation.
-    ProxmoxDetails(Text, Arc<PveDetails>),
     /// Probes.
     Probes(Vec<ProbeState>),
     /// The keys of Sealed Secrets in one namespace.

@@ -1,106 +1,185 @@
-//! The data of a Proxmox VE installation that the public structs have no place for.
+//! The section `proxmox_details` of a capture: the fields that its section `proxmox` leaves out.
 
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
 use crate::domain::{
-    Archive, Lookup, PackageUpdates, PhysicalDisk, PveStorage, Text, ThinPool, ZfsPool,
+    Archive, Guest, Lookup, PackageUpdates, PhysicalDisk, PveNode, PveState, Text, ThinPool,
+    ZfsPool,
 };
 
-const NOT_READ: Text = arcstr::literal!("not read");
-
-/// Further data of one installation.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+/// The stored form of those fields, for one installation.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
-pub struct PveDetails {
-    pub hosts: BTreeMap<Text, HostDetails>,
+pub(crate) struct StoredDetails {
+    hosts: BTreeMap<Text, StoredHost>,
     /// By VMID. A guest with nothing to add has no entry.
-    pub guests: BTreeMap<u32, GuestDetails>,
-    /// The pool of each storage on ZFS (`rpool`) or LVM-thin (`pve/data`).
-    pub storage_pools: BTreeMap<Text, Text>,
-    /// The UPID of each failed task whose log was not read, and the reason.
-    pub unread_logs: Vec<(Text, Text)>,
+    guests: BTreeMap<u32, StoredGuest>,
+    storage_pools: BTreeMap<Text, Text>,
+    /// The UPID of each task, and the reason.
+    unread_logs: Vec<(Text, Text)>,
 }
 
-/// The hardware and the packages of a host.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// The hardware and the packages of a host, as captures and evidence show them.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
-pub struct HostDetails {
-    /// Whether it answered the last request for its status, which does not depend on pvestatd.
-    pub responds: bool,
-    /// Absent if ZFS is not installed.
-    pub zfs_pools: Lookup<Vec<ZfsPool>>,
-    /// Absent if it has no LVM-thin storage.
-    pub thin_pools: Lookup<Vec<ThinPool>>,
-    pub disks: Lookup<Vec<PhysicalDisk>>,
-    pub updates: Lookup<PackageUpdates>,
+pub(crate) struct StoredHost {
+    responds: bool,
+    zfs_pools: Lookup<Vec<ZfsPool>>,
+    thin_pools: Lookup<Vec<ThinPool>>,
+    disks: Lookup<Vec<PhysicalDisk>>,
+    updates: Lookup<PackageUpdates>,
 }
 
-/// Further data of a guest.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct GuestDetails {
-    /// The status that it gives when asked, if its host reports none.
-    pub own_status: Option<Text>,
-    /// The settings that change at its next start, each with its new value or none.
-    pub pending: Vec<(Text, Option<Text>)>,
-    /// Why its tasks were not read from the archive, although it is down.
-    pub unread_archive: Option<Text>,
-    /// Why not all of its backups are known.
-    pub unread_backups: Option<Text>,
-    /// The volumes in its newest usable backup. They are read only if one may be missing.
-    pub archive: Archive,
+struct StoredGuest {
+    own_status: Option<Text>,
+    pending: Vec<(Text, Option<Text>)>,
+    unread_archive: Option<Text>,
+    unread_backups: Option<Text>,
+    archive: Archive,
 }
 
-impl HostDetails {
-    const UNREAD: Self = Self {
-        responds: false,
-        zfs_pools: Lookup::NotRead(NOT_READ),
-        thin_pools: Lookup::NotRead(NOT_READ),
-        disks: Lookup::NotRead(NOT_READ),
-        updates: Lookup::NotRead(NOT_READ),
-    };
-}
-
-impl Default for HostDetails {
-    fn default() -> Self {
-        Self::UNREAD
+impl From<&PveNode> for StoredHost {
+    fn from(node: &PveNode) -> Self {
+        Self {
+            responds: node.responds,
+            zfs_pools: node.zfs_pools.clone(),
+            thin_pools: node.thin_pools.clone(),
+            disks: node.disks.clone(),
+            updates: node.updates.clone(),
+        }
     }
 }
 
-impl PveDetails {
-    /// Those of an installation of which none were read, as in an old capture.
-    pub(crate) fn unread() -> &'static Self {
-        static UNREAD: PveDetails = PveDetails {
-            hosts: BTreeMap::new(),
-            guests: BTreeMap::new(),
-            storage_pools: BTreeMap::new(),
-            unread_logs: Vec::new(),
+impl From<&Guest> for StoredGuest {
+    fn from(guest: &Guest) -> Self {
+        Self {
+            own_status: guest.own_status.clone(),
+            pending: guest.pending.clone(),
+            unread_archive: guest.unread_archive.clone(),
+            unread_backups: guest.unread_backups.clone(),
+            archive: guest.archive.clone(),
+        }
+    }
+}
+
+impl From<&PveState> for StoredDetails {
+    fn from(state: &PveState) -> Self {
+        let hosts = state
+            .nodes
+            .iter()
+            .map(|node| (node.name.clone(), node.into()));
+        let guests = state
+            .guests
+            .iter()
+            .map(|guest| (guest.id, StoredGuest::from(guest)));
+        let pools = state
+            .storages
+            .iter()
+            .filter_map(|storage| Some((storage.name.clone(), storage.pool.clone()?)));
+        let logs = state
+            .tasks
+            .iter()
+            .filter_map(|task| Some((task.upid.clone(), task.unread_log.clone()?)));
+        Self {
+            hosts: hosts.collect(),
+            guests: guests
+                .filter(|(_, guest)| *guest != StoredGuest::default())
+                .collect(),
+            storage_pools: pools.collect(),
+            unread_logs: logs.collect(),
+        }
+    }
+}
+
+impl StoredDetails {
+    /// Puts the fields back into the state that was stored without them.
+    pub(crate) fn restore(mut self, state: &mut PveState) {
+        state.has_details = true;
+        for node in &mut state.nodes {
+            let stored = self.hosts.remove(&node.name).unwrap_or_default();
+            node.responds = stored.responds;
+            node.zfs_pools = stored.zfs_pools;
+            node.thin_pools = stored.thin_pools;
+            node.disks = stored.disks;
+            node.updates = stored.updates;
+        }
+        for guest in &mut state.guests {
+            let stored = self.guests.remove(&guest.id).unwrap_or_default();
+            guest.own_status = stored.own_status;
+            guest.pending = stored.pending;
+            guest.unread_archive = stored.unread_archive;
+            guest.unread_backups = stored.unread_backups;
+            guest.archive = stored.archive;
+        }
+        for storage in &mut state.storages {
+            storage.pool = self.storage_pools.get(&storage.name).cloned();
+        }
+        let mut reasons = BTreeMap::from_iter(self.unread_logs);
+        for task in &mut state.tasks {
+            task.unread_log = reasons.remove(&task.upid);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+    use crate::domain::{PveStorage, PveTask};
+
+    #[test]
+    fn the_stored_form_is_restored_and_written_again() {
+        let host = json!({
+            "responds": true,
+            "zfs_pools": "absent",
+            "thin_pools": {"found": []},
+            "disks": {"not_read": "no disks"},
+            "updates": {"not_read": "no updates"},
+        });
+        let guest = json!({
+            "own_status": "running",
+            "pending": [["cores", "2"]],
+            "unread_archive": "no tasks",
+            "unread_backups": "no backups",
+            "archive": "Unreadable",
+        });
+        let stored = json!({
+            "hosts": {"pve1": host},
+            "guests": {"100": guest},
+            "storage_pools": {"local": "rpool"},
+            "unread_logs": [["UPID:1", "no log"]],
+        });
+        let mut state = PveState {
+            nodes: vec![PveNode {
+                name: "pve1".into(),
+                ..PveNode::default()
+            }],
+            guests: [100, 101]
+                .map(|id| Guest {
+                    id,
+                    ..Guest::default()
+                })
+                .into(),
+            storages: vec![PveStorage {
+                name: "local".into(),
+                ..PveStorage::default()
+            }],
+            tasks: vec![PveTask {
+                upid: "UPID:1".into(),
+                ..PveTask::default()
+            }],
+            ..PveState::default()
         };
-        &UNREAD
-    }
-
-    pub(crate) fn host(&self, node: &str) -> &HostDetails {
-        static UNREAD: HostDetails = HostDetails::UNREAD;
-        self.hosts.get(node).unwrap_or(&UNREAD)
-    }
-
-    /// The volumes in the newest usable backup of a guest.
-    pub(crate) fn archive(&self, id: u32) -> &Archive {
-        static UNREAD: Archive = Archive::NotRead;
-        self.guests.get(&id).map_or(&UNREAD, |guest| &guest.archive)
-    }
-
-    /// Why the log of a failed task was not read.
-    pub(crate) fn unread_log(&self, upid: &str) -> Option<&Text> {
-        let found = self.unread_logs.iter().find(|(other, _)| **other == *upid);
-        found.map(|(_, reason)| reason)
-    }
-
-    /// Whether a storage keeps its volumes in this ZFS pool or thin pool of its host.
-    pub(crate) fn is_in_pool(&self, storage: &PveStorage, pool: &str) -> bool {
-        let own = self.storage_pools.get(&storage.name);
-        own.is_some_and(|own| **own == *pool)
+        let before = json!(state);
+        StoredDetails::deserialize(&stored)
+            .unwrap()
+            .restore(&mut state);
+        assert_eq!(json!(StoredDetails::from(&state)), stored);
+        assert_eq!(json!(state), before);
     }
 }

@@ -1,8 +1,12 @@
 //! Proxmox VE: nodes, guests, storages, tasks.
+//!
+//! A capture stores the fields that serde skips in a section of its own.
 
 use serde::{Deserialize, Serialize};
 
-use crate::domain::{PveGap, Text, Time};
+use crate::domain::{
+    Archive, Lookup, PackageUpdates, PhysicalDisk, PveGap, Text, ThinPool, Time, ZfsPool,
+};
 
 /// The type of a guest: LXC container or QEMU VM.
 #[derive(
@@ -88,6 +92,21 @@ pub struct Guest {
     pub last_change: Option<GuestChange>,
     /// High-availability state; may be empty.
     pub ha: Text,
+    /// The status that it gives when asked, if its host reports none.
+    #[serde(skip)]
+    pub own_status: Option<Text>,
+    /// The settings that change at its next start, each with its new value or none.
+    #[serde(skip)]
+    pub pending: Vec<(Text, Option<Text>)>,
+    /// Why its tasks were not read from the archive, although it is down.
+    #[serde(skip)]
+    pub unread_archive: Option<Text>,
+    /// Why not all of its backups are known.
+    #[serde(skip)]
+    pub unread_backups: Option<Text>,
+    /// The volumes in its newest usable backup. They are read only if one may be missing.
+    #[serde(skip)]
+    pub archive: Archive,
 }
 
 /// Deserializes a field that is present as `Some`, even if its value is null.
@@ -195,6 +214,21 @@ pub struct PveNode {
     pub cpu_model: Text,
     /// Kernel; may be empty.
     pub kernel: Text,
+    /// Whether it answered the last request for its status, which does not depend on pvestatd.
+    #[serde(skip)]
+    pub responds: bool,
+    /// Absent if ZFS is not installed.
+    #[serde(skip)]
+    pub zfs_pools: Lookup<Vec<ZfsPool>>,
+    /// Absent if it has no LVM-thin storage.
+    #[serde(skip)]
+    pub thin_pools: Lookup<Vec<ThinPool>>,
+    /// Physical disks.
+    #[serde(skip)]
+    pub disks: Lookup<Vec<PhysicalDisk>>,
+    /// Package updates.
+    #[serde(skip)]
+    pub updates: Lookup<PackageUpdates>,
 }
 
 /// A storage of a node.
@@ -218,6 +252,9 @@ pub struct PveStorage {
     pub active: Option<bool>,
     /// Shared by all nodes.
     pub shared: bool,
+    /// The ZFS pool (`rpool`) or thin pool (`pve/data`) that holds its volumes.
+    #[serde(skip)]
+    pub pool: Option<Text>,
 }
 
 /// A task.
@@ -244,6 +281,9 @@ pub struct PveTask {
     /// A summary of the errors in its log, if the log was read. The status of a failed backup says
     /// only `job errors`.
     pub error: Text,
+    /// Why its log was not read, although it failed.
+    #[serde(skip)]
+    pub unread_log: Option<Text>,
 }
 
 /// Describes a task type: `vzstop` and `qmstop` are both `stop`. An unknown type is returned
@@ -380,6 +420,9 @@ pub struct PveState {
     /// hint on what to check.
     #[serde(default)]
     pub gaps: Vec<PveGap>,
+    /// Whether hardware, updates and pending settings were asked for. An old capture lacks them.
+    #[serde(skip)]
+    pub has_details: bool,
 }
 
 #[cfg(test)]

@@ -1,10 +1,7 @@
 //! Rates Proxmox VE guests and the hardware of hosts, for symptoms, diagnosis and screens alike.
 
 use crate::{
-    domain::{
-        Fill, Guest, GuestKind, GuestState, HostDetails, Lookup, Profile, PveDetails, PveState,
-        Text,
-    },
+    domain::{Fill, Guest, GuestKind, GuestState, Lookup, Profile, PveNode, PveState, Text},
     insight::{Level, diagnosis::causes, symptoms::Symptom},
 };
 
@@ -128,13 +125,11 @@ impl Component {
 }
 
 /// The pools and disks of a host, as far as they were read.
-pub(crate) fn components(
-    state: &PveState,
-    details: &PveDetails,
-    node: &str,
-    profile: &Profile,
-) -> Vec<Component> {
-    let (host, bounds) = (details.host(node), &profile.thresholds);
+pub(crate) fn components(state: &PveState, node: &str, profile: &Profile) -> Vec<Component> {
+    let Some(host) = state.node(node) else {
+        return Vec::new();
+    };
+    let bounds = &profile.thresholds;
     let zfs_pools = found(&host.zfs_pools).iter().map(|pool| Component {
         fault: HostFault::ZfsPool,
         noun: "ZFS pool",
@@ -154,7 +149,7 @@ pub(crate) fn components(
     };
     let thin_pools = found(&host.thin_pools).iter().map(|pool| {
         let mut storages = state.storages.iter().filter(|it| *it.node == *node);
-        let has_storage = storages.any(|storage| details.is_in_pool(storage, &pool.name));
+        let has_storage = storages.any(|storage| storage.pool.as_ref() == Some(&pool.name));
         let data_level = level(pool.data);
         let metadata_level = level(pool.metadata);
         let pool_level = if pool.is_measured() {
@@ -195,7 +190,7 @@ fn found<T>(list: &Lookup<Vec<T>>) -> &[T] {
 }
 
 /// The kinds of components that were not read, each with the reason.
-pub(crate) fn unread_components(host: &HostDetails) -> Vec<(&'static str, Text)> {
+pub(crate) fn unread_components(host: &PveNode) -> Vec<(&'static str, Text)> {
     let lists = [
         ("ZFS pools", host.zfs_pools.as_ref().map(|_| ())),
         ("thin pools", host.thin_pools.as_ref().map(|_| ())),
@@ -221,15 +216,16 @@ mod tests {
                 data: Fill::of(Some(0), Some(1000)),
                 metadata: Fill::of(Some(metadata_used), Some(100)),
             };
-            let host = HostDetails {
+            let host = PveNode {
+                name: "pve1".into(),
                 thin_pools: Lookup::Found(vec![pool]),
-                ..HostDetails::default()
+                ..PveNode::default()
             };
-            let details = PveDetails {
-                hosts: [("pve1".into(), host)].into(),
-                ..PveDetails::default()
+            let state = PveState {
+                nodes: vec![host],
+                ..PveState::default()
             };
-            components(&PveState::default(), &details, "pve1", &Profile::default())[0].level
+            components(&state, "pve1", &Profile::default())[0].level
         };
         assert_eq!(level(0), None);
         assert_eq!(level(1), Some(Level::Ok));

@@ -2,7 +2,7 @@
 
 use super::{Symptom, types::symptom};
 use crate::{
-    domain::{Guest, GuestState, HaState, ObjectRef, Profile, PveDetails, PveState, Text, Time},
+    domain::{Guest, GuestState, HaState, ObjectRef, Profile, PveState, Text, Time},
     insight::{
         Level,
         health::pve_health::{self, HostFault},
@@ -18,7 +18,7 @@ pub(super) fn all(inventory: &Inventory, profile: &Profile, found: &mut Vec<Symp
         failed_backups(state, host, found);
         storages(state, host, profile, found);
         nodes(state, host, found);
-        hardware(state, inventory.pve_details(host), profile, found);
+        hardware(state, profile, found);
     }
 }
 
@@ -65,9 +65,9 @@ fn why_down(state: &PveState, guest: &Guest) -> (String, Option<Time>) {
 }
 
 /// The pools and disks that have a fault, on hosts that are not offline.
-fn hardware(state: &PveState, details: &PveDetails, profile: &Profile, found: &mut Vec<Symptom>) {
+fn hardware(state: &PveState, profile: &Profile, found: &mut Vec<Symptom>) {
     for node in state.nodes.iter().filter(|node| node.status != "offline") {
-        let components = pve_health::components(state, details, &node.name, profile);
+        let components = pve_health::components(state, &node.name, profile);
         let faulty = components.iter();
         for component in faulty.filter(|it| it.is_faulty() && !it.shows_in_storage) {
             let object = ObjectRef::new("pve-node", &node.host, &node.name);

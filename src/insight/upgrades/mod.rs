@@ -99,8 +99,11 @@ fn read_failure(inventory: &Inventory, subject: &str, kinds: &[&str]) -> Option<
 pub(crate) fn of_hosts(inventory: &Inventory) -> Upgrades {
     let mut found = Upgrades::default();
     for (installation, state) in inventory.proxmox.iter() {
-        // Without an entry, the state is from a capture that has no such data.
-        for (node, host) in &inventory.pve_details(installation).hosts {
+        if !state.has_details {
+            continue;
+        }
+        for host in &state.nodes {
+            let node = &host.name;
             match &host.updates {
                 Lookup::Found(updates) if updates.count > 0 => found.pending.push(Upgrade {
                     object: ObjectRef::new("pve-node", installation, node),

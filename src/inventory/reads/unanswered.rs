@@ -130,7 +130,7 @@ impl Inventory {
             return vec![(Part::All, no_response())];
         };
         // a capture of an earlier release has no details, and keeps the exit code that it had then
-        if self.is_dump() && !self.pve_details.contains_key(installation) {
+        if self.is_dump() && !state.has_details {
             return Vec::new();
         }
         let stage = match state.is_complete() {

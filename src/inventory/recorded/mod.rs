@@ -8,7 +8,7 @@ mod cached;
 use std::{collections::BTreeSet, sync::Arc};
 
 use super::{Inventory, RequestTotals};
-use crate::domain::{Key, ProbeState, PveDetails, PveState, Recorder, VolumeUsage};
+use crate::domain::{Key, ProbeState, PveState, Recorder, VolumeUsage};
 
 pub(crate) use cached::Cached;
 
@@ -55,14 +55,5 @@ impl Inventory {
     pub(crate) fn installation(&self, name: &str) -> Option<&Arc<PveState>> {
         self.recorder.usage();
         self.proxmox.get(name)
-    }
-
-    /// Returns the further data of the Proxmox VE installation with this name.
-    pub(crate) fn pve_details(&self, name: &str) -> &PveDetails {
-        self.recorder.usage();
-        match self.pve_details.get(name) {
-            Some(details) => details,
-            None => PveDetails::unread(),
-        }
     }
 }

@@ -6,7 +6,7 @@ use std::{collections::BTreeMap, sync::Arc};
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    domain::{Object, ProbeState, PveDetails, PveState, Text, Time},
+    domain::{Object, ProbeState, PveState, StoredDetails, Text, Time},
     inventory::{
         FiringAlerts, Identity, Inventory, ObjectChange, SourceId, SourceState, SourceStatus,
         Update,
@@ -43,7 +43,7 @@ pub struct CaptureExtras {
     #[serde(default)]
     pub proxmox: BTreeMap<Text, PveState>,
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    proxmox_details: BTreeMap<Text, PveDetails>,
+    proxmox_details: BTreeMap<Text, StoredDetails>,
     /// Probes.
     #[serde(default)]
     pub probes: Vec<ProbeState>,
@@ -68,8 +68,9 @@ impl CaptureExtras {
                 .collect(),
             proxmox_details: inventory
                 .proxmox
-                .keys()
-                .map(|name| (name.clone(), inventory.pve_details(name).clone()))
+                .iter()
+                .filter(|(_, state)| state.has_details)
+                .map(|(name, state)| (name.clone(), StoredDetails::from(&**state)))
                 .collect(),
             probes: inventory.probes.to_vec(),
             alerts: inventory.monitoring().alerts.as_deref().cloned(),
@@ -95,7 +96,7 @@ impl CaptureExtras {
     }
 
     /// Converts the contents to the updates that live sources would send.
-    pub(super) fn updates(self) -> Vec<Update> {
+    pub(super) fn updates(mut self) -> Vec<Update> {
         let mut out = vec![Update::Identity(self.identity)];
         for (name, apps) in self.argocd {
             let apps = apps
@@ -111,10 +112,10 @@ impl CaptureExtras {
                 Update::Changes(changes),
             ]);
         }
-        for (name, details) in self.proxmox_details {
-            out.push(Update::ProxmoxDetails(name, Arc::new(details)));
-        }
         for (name, mut state) in self.proxmox {
+            if let Some(details) = self.proxmox_details.remove(&name) {
+                details.restore(&mut state);
+            }
             state.stop_reading();
             out.push(Update::Proxmox(name, Arc::new(state)));
         }

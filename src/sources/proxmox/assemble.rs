@@ -15,8 +15,7 @@ use super::{
 };
 use crate::{
     domain::{
-        Guest, GuestDetails, GuestState, HostDetails, Lookup, PveDetails, PveGap, PveState, Text,
-        distinct, join_truncated,
+        Guest, GuestState, Lookup, PveGap, PveNode, PveState, Text, distinct, join_truncated,
     },
     mask::Masked,
 };
@@ -25,47 +24,43 @@ use crate::{
 const NAMED_PARTS: usize = 3;
 
 /// Returns all that is known. A part without an answer leaves its fields unknown.
-pub(super) fn assemble(
-    lists: &Lists,
-    parts: &Schedule,
-    reads: HostReads,
-) -> (PveState, PveDetails) {
-    let (mut state, mut details) = (lists.state.clone(), PveDetails::default());
+pub(super) fn assemble(lists: &Lists, parts: &Schedule, reads: HostReads) -> PveState {
+    let mut state = lists.state.clone();
+    state.has_details = true;
     if let Some(Answer::Members(name, quorate)) = parts.answer(&Part::Members) {
         (state.cluster, state.quorate) = (name.clone(), *quorate);
     }
     if let Some(Answer::StoragePools(pools)) = parts.answer(&Part::StoragePools) {
-        details.storage_pools.clone_from(pools);
+        for storage in &mut state.storages {
+            storage.pool = pools.get(&storage.name).cloned();
+        }
     }
     for node in &mut state.nodes {
         let status = Part::Host(node.name.clone(), HostPart::Status);
         if let Some(Answer::Status(status)) = parts.answer(&status) {
             translate::node_status(node, status);
         }
-        let host = host(&node.name, &lists.state, parts, reads);
-        details.hosts.insert(node.name.clone(), host);
+        complete_node(node, &lists.state, parts, reads);
     }
     for guest in &mut state.guests {
-        let more = complete_guest(guest, lists, parts);
-        if more != GuestDetails::default() {
-            details.guests.insert(guest.id, more);
-        }
+        complete_guest(guest, lists, parts);
     }
     mark_offline_storages(&mut state, parts);
-    backups::assign(&mut state, &mut details, parts);
+    backups::assign(&mut state, parts);
     add_archived_tasks(&mut state, parts);
-    add_logs(&mut state, &mut details, parts);
+    add_logs(&mut state, parts);
     for guest in &mut state.guests {
         guest.last_change = translate::last_change(&state.tasks, guest.id);
     }
-    (state, details)
+    state
 }
 
-fn host(node: &Text, state: &PveState, parts: &Schedule, reads: HostReads) -> HostDetails {
-    let part = |part: HostPart| Part::Host(node.clone(), part);
+/// Fills in the hardware and the packages of a host.
+fn complete_node(node: &mut PveNode, state: &PveState, parts: &Schedule, reads: HostReads) {
+    let part = |part: HostPart| Part::Host(node.name.clone(), part);
     let answer = |which: HostPart| parts.answer(&part(which));
     let reason = |which: HostPart| parts.why_unread(&part(which));
-    let zfs_pools = match answer(HostPart::ZfsPools) {
+    node.zfs_pools = match answer(HostPart::ZfsPools) {
         Some(Answer::ZfsPools(pools)) => {
             let mut pools = pools.clone();
             for pool in &mut pools {
@@ -85,13 +80,15 @@ fn host(node: &Text, state: &PveState, parts: &Schedule, reads: HostReads) -> Ho
         }
         _ => Lookup::NotRead(reason(HostPart::ZfsPools)),
     };
-    let thin_pools = match answer(HostPart::ThinPools) {
+    node.thin_pools = match answer(HostPart::ThinPools) {
         Some(Answer::ThinPools(pools)) => Lookup::Found(pools.clone()),
-        _ if plan::has_thin_storage(state, node) => Lookup::NotRead(reason(HostPart::ThinPools)),
+        _ if plan::has_thin_storage(state, &node.name) => {
+            Lookup::NotRead(reason(HostPart::ThinPools))
+        }
         _ if state.storages.is_empty() => Lookup::NotRead("no storage is visible".into()),
         _ => Lookup::Absent,
     };
-    let disks = match answer(HostPart::Disks) {
+    node.disks = match answer(HostPart::Disks) {
         Some(Answer::Disks(disks)) => Lookup::Found(disks.clone()),
         _ => Lookup::NotRead(
             reads
@@ -99,7 +96,7 @@ fn host(node: &Text, state: &PveState, parts: &Schedule, reads: HostReads) -> Ho
                 .map_or_else(|| reason(HostPart::Disks), Text::from),
         ),
     };
-    let updates = match answer(HostPart::Updates) {
+    node.updates = match answer(HostPart::Updates) {
         Some(Answer::Updates(updates)) => Lookup::Found(updates.clone()),
         _ => Lookup::NotRead(
             reads
@@ -108,23 +105,14 @@ fn host(node: &Text, state: &PveState, parts: &Schedule, reads: HostReads) -> Ho
         ),
     };
     let status = part(HostPart::Status);
-    HostDetails {
-        responds: parts.answer(&status).is_some() && parts.error(&status).is_none(),
-        zfs_pools,
-        thin_pools,
-        disks,
-        updates,
-    }
+    node.responds = parts.answer(&status).is_some() && parts.error(&status).is_none();
 }
 
-/// Fills in the fields of a guest, and returns those that it has no place for.
-fn complete_guest(guest: &mut Guest, lists: &Lists, parts: &Schedule) -> GuestDetails {
+/// Fills in the fields of a guest that the cluster-wide lists lack.
+fn complete_guest(guest: &mut Guest, lists: &Lists, parts: &Schedule) {
     let id = guest.id;
     let answer = |part: GuestPart| parts.answer(&Part::Guest(id, part));
-    let mut details = GuestDetails {
-        own_status: apply_status(guest, lists, parts),
-        ..GuestDetails::default()
-    };
+    guest.own_status = apply_status(guest, lists, parts);
     if let Some(Answer::Config(config)) = answer(GuestPart::Config) {
         (guest.onboot, guest.protected) = (Some(config.onboot), config.protected);
         guest.description = config.description.clone();
@@ -136,7 +124,7 @@ fn complete_guest(guest: &mut Guest, lists: &Lists, parts: &Schedule) -> GuestDe
     if let Some(Answer::Pending(pending)) = answer(GuestPart::Pending)
         && guest.state().is_powered_on()
     {
-        details.pending.clone_from(pending);
+        guest.pending.clone_from(pending);
     }
     let addresses = answer(GuestPart::Interfaces).or_else(|| answer(GuestPart::Agent));
     if let Some(Answer::Addresses(addresses)) = addresses
@@ -145,9 +133,8 @@ fn complete_guest(guest: &mut Guest, lists: &Lists, parts: &Schedule) -> GuestDe
         guest.addresses.clone_from(addresses);
     }
     if plan::needs_archive(guest) && answer(GuestPart::Tasks).is_none() {
-        details.unread_archive = Some(parts.why_unread(&Part::Guest(id, GuestPart::Tasks)));
+        guest.unread_archive = Some(parts.why_unread(&Part::Guest(id, GuestPart::Tasks)));
     }
-    details
 }
 
 /// Updates a guest from its `status/current`, because the cluster-wide lists are up to 20 s old. If
@@ -205,18 +192,15 @@ fn add_archived_tasks(state: &mut PveState, parts: &Schedule) {
     translate::sort_tasks(&mut state.tasks);
 }
 
-/// Gives each failed task the error from its log.
-fn add_logs(state: &mut PveState, details: &mut PveDetails, parts: &Schedule) {
-    for task in plan::failures(state) {
-        let log = Part::log(task);
-        if parts.answer(&log).is_none() {
-            let unread = (task.upid.clone(), parts.why_unread(&log));
-            details.unread_logs.push(unread);
-        }
-    }
+/// Gives each failed task the error from its log, or the reason why a needed log was not read.
+fn add_logs(state: &mut PveState, parts: &Schedule) {
+    let needed: BTreeSet<Part> = plan::failures(state).into_iter().map(Part::log).collect();
     for task in state.tasks.iter_mut().filter(|task| task.failed()) {
-        if let Some(Answer::Error(error)) = parts.answer(&Part::log(task)) {
-            task.error = error.clone();
+        let log = Part::log(task);
+        match parts.answer(&log) {
+            Some(Answer::Error(error)) => task.error = error.clone(),
+            None if needed.contains(&log) => task.unread_log = Some(parts.why_unread(&log)),
+            _ => {}
         }
     }
 }

@@ -13,7 +13,7 @@ use super::{
     schedule::Schedule,
     translate::{self, ListedBackup},
 };
-use crate::domain::{Archive, Backup, CompactSort, Guest, PveDetails, PveState, PveStorage, Text};
+use crate::domain::{Archive, Backup, CompactSort, Guest, PveState, PveStorage, Text};
 
 /// The backups on one storage.
 pub(super) struct Listing {
@@ -54,7 +54,7 @@ impl Listing {
 }
 
 /// Gives each guest the backups listed under its ID, or the reason why there may be more.
-pub(super) fn assign(state: &mut PveState, details: &mut PveDetails, parts: &Schedule) {
+pub(super) fn assign(state: &mut PveState, parts: &Schedule) {
     let storages = state.storages.iter();
     let storages = storages.filter(|it| it.content.iter().any(|kind| *kind == "backup"));
     let (mut listings, mut unread) = (Vec::new(), None);
@@ -74,11 +74,9 @@ pub(super) fn assign(state: &mut PveState, details: &mut PveDetails, parts: &Sch
         let newest = guest.newest_usable_backup();
         guest.last_backup = (newest.is_some() || reason.is_none()).then_some(newest);
         if guest.last_backup.is_none() {
-            details.guests.entry(guest.id).or_default().unread_backups = reason;
+            guest.unread_backups = reason;
         }
-        if let Some(archive) = archive(guest, parts) {
-            details.guests.entry(guest.id).or_default().archive = archive;
-        }
+        guest.archive = archive(guest, parts).unwrap_or_default();
     }
 }
 

@@ -11,12 +11,11 @@ use super::{
     schedule::{Request, Schedule},
     settings::HostReads,
 };
-use crate::domain::{PveDetails, PveState, Text};
+use crate::domain::{PveState, Text};
 
 /// The data that is sent to the inventory.
 pub(super) struct InstallationState {
     pub state: PveState,
-    pub details: PveDetails,
     /// The gaps of the state that are time-outs.
     pub timeouts: Vec<Text>,
 }
@@ -63,8 +62,8 @@ impl Installation {
         if !self.is_current {
             return None;
         }
-        let (mut state, details) = assemble(&self.lists, &self.parts, self.host_reads);
-        let requests = plan::requests(&self.lists, &state, &details, self.host_reads);
+        let mut state = assemble(&self.lists, &self.parts, self.host_reads);
+        let requests = plan::requests(&self.lists, &state, self.host_reads);
         self.parts.plan(requests);
         let mut timeouts = add_failures(&mut state, &self.parts);
         timeouts.extend_from_slice(&self.lists.timeouts);
@@ -72,10 +71,6 @@ impl Installation {
             add_awaited(&mut state, &self.parts);
             self.is_complete = state.is_complete();
         }
-        Some(InstallationState {
-            state,
-            details,
-            timeouts,
-        })
+        Some(InstallationState { state, timeouts })
     }
 }

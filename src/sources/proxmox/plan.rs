@@ -15,7 +15,7 @@ use super::{
     schedule::Request,
     settings::HostReads,
 };
-use crate::domain::{Guest, GuestKind, GuestState, PveDetails, PveNode, PveState, PveTask};
+use crate::domain::{Guest, GuestKind, GuestState, PveNode, PveState, PveTask};
 
 const MINUTE: Duration = Duration::from_secs(60);
 /// For what changes only with a task or by hand.
@@ -33,12 +33,7 @@ const GUEST_TASKS: usize = 200;
 const LOG_LINES: usize = 50_000;
 
 /// Returns the requests, given the lists and what has been made of them and of the answers so far.
-pub(super) fn requests(
-    lists: &Lists,
-    state: &PveState,
-    details: &PveDetails,
-    reads: HostReads,
-) -> Vec<Request> {
+pub(super) fn requests(lists: &Lists, state: &PveState, reads: HostReads) -> Vec<Request> {
     let mut plan = RequestPlan {
         lists,
         state,
@@ -54,7 +49,7 @@ pub(super) fn requests(
     let backups = backups.filter(|task| task.is_ended_backup());
     let last_backup = hash(&backups.map(|task| (task.ended, &task.upid)).max());
     for node in &state.nodes {
-        plan.host(node, details, reads, last_backup);
+        plan.host(node, reads, last_backup);
     }
     for storage in &lists.state.storages {
         let (node, name) = (&storage.node, &storage.name);
@@ -123,7 +118,7 @@ impl RequestPlan<'_> {
         });
     }
 
-    fn host(&mut self, node: &PveNode, details: &PveDetails, reads: HostReads, last_backup: u64) {
+    fn host(&mut self, node: &PveNode, reads: HostReads, last_backup: u64) {
         let (name, state) = (&node.name, self.state);
         let covers_all = privileges::sees_all_updates(&self.lists.permissions, name);
         let mut add = |part: HostPart, leaf: &str, every: Duration, revision: u64| {
@@ -134,7 +129,7 @@ impl RequestPlan<'_> {
         let archive = format!("tasks?typefilter=vzdump&limit={BACKUP_TASKS}");
         add(HostPart::BackupTasks, &archive, MINUTE, last_backup);
         add(HostPart::ZfsPools, "disks/zfs", MINUTE, 0);
-        let pools = details.host(name).zfs_pools.as_ref().found();
+        let pools = node.zfs_pools.as_ref().found();
         for pool in pools.into_iter().flatten() {
             // A pool with corrupt data stays ONLINE in the list.
             let every = if pool.is_healthy() {

@@ -6,7 +6,7 @@ use tokio::sync::mpsc;
 
 use super::{client::PveError, installation::InstallationState, settings::ProxmoxSettings};
 use crate::{
-    domain::{PveDetails, PveState, Text, Time},
+    domain::{PveState, Text, Time},
     inventory::{SourceId, SourceState, SourceStatus, Update},
     sources::{state_log::StateLog, timeout::mark_timeout},
 };
@@ -18,8 +18,6 @@ pub(super) struct Reporter {
     address: Text,
     version: Text,
     last_success: Option<Time>,
-    /// Those that were sent last.
-    details: PveDetails,
     tx: mpsc::Sender<Update>,
 }
 
@@ -33,27 +31,15 @@ impl Reporter {
             address: Text::from(settings.url.as_str()),
             version: Text::default(),
             last_success: None,
-            details: PveDetails::default(),
             tx,
         }
     }
 
     /// Sends the state last, so that whoever waits for it also has the rest.
     pub(super) async fn send_state(&mut self, current: InstallationState) -> bool {
-        let InstallationState {
-            state,
-            details,
-            timeouts,
-        } = current;
+        let InstallationState { state, timeouts } = current;
         for gap in &timeouts {
             mark_timeout(&self.tx, gap).await;
-        }
-        if details != self.details {
-            let update = Update::ProxmoxDetails(self.name.clone(), Arc::new(details.clone()));
-            self.details = details;
-            if self.tx.send(update).await.is_err() {
-                return false;
-            }
         }
         let now = Time::now();
         self.last_success = Some(now);

@@ -137,6 +137,7 @@ fn storage(host: &str, row: &Value) -> PveStorage {
         total: count(&row["maxdisk"]).filter(|_| active),
         active: Some(active),
         shared: truthy(&row["shared"]),
+        pool: None,
     }
 }
 
@@ -183,7 +184,7 @@ pub(super) fn tasks(host: &str, rows: &Value) -> Vec<PveTask> {
             } else {
                 message(&row["status"])
             },
-            error: Text::default(),
+            ..PveTask::default()
         })
         .collect();
     sort_tasks(&mut tasks);

@@ -98,9 +98,8 @@ pub(crate) fn pve_level(inventory: &Inventory, profile: &Profile, node: &PveNode
     let bounds = &profile.thresholds;
     let memory = used_fraction(node.memory, node.memory_max);
     let of_memory = Level::of(memory, bounds.blade_warning, bounds.blade_critical);
-    let details = inventory.pve_details(&node.host);
     let state = inventory.installation(&node.host).into_iter();
-    let components = state.flat_map(|it| pve_health::components(it, details, &node.name, profile));
+    let components = state.flat_map(|it| pve_health::components(it, &node.name, profile));
     let levels = components.filter_map(|component| component.level);
     levels.fold(of_memory.min(Level::Warning), Level::max)
 }
@@ -307,12 +306,7 @@ impl Lines<'_> {
             &node.version
         };
         self.field("version", format!("Proxmox VE {version}"));
-        let updates = match &self
-            .inventory
-            .pve_details(&node.host)
-            .host(&node.name)
-            .updates
-        {
+        let updates = match &node.updates {
             Lookup::Found(updates) if updates.count > 0 => updates.describe(),
             Lookup::Found(updates) if updates.covers_all => "none".into(),
             Lookup::Found(_) => "none of Proxmox VE; other packages need Sys.Modify".into(),
@@ -338,13 +332,12 @@ impl Lines<'_> {
     }
 
     fn hardware_of(&mut self, state: &PveState, node: &PveNode) {
-        let details = self.inventory.pve_details(&node.host);
         self.head("Pools and disks");
-        for component in pve_health::components(state, details, &node.name, self.profile) {
+        for component in pve_health::components(state, &node.name, self.profile) {
             let level = component.level.unwrap_or_default();
             self.field_at(&component.title(), component.state, level);
         }
-        for (what, reason) in pve_health::unread_components(details.host(&node.name)) {
+        for (what, reason) in pve_health::unread_components(node) {
             self.field(what, format!("not checked: {reason}"));
         }
     }

@@ -89,11 +89,10 @@ pub(super) fn pane(app: &App, width: u16) -> Pane {
 /// Renders the hosts, followed by their pools, disks and storages that need attention.
 fn hosts(app: &App, width: u16) -> Vec<PaneLine> {
     let mut lines = Vec::new();
-    for (name, state) in app.inventory.proxmox.iter() {
-        let details = app.inventory.pve_details(name);
+    for state in app.inventory.proxmox.values() {
         for node in &state.nodes {
             lines.push(host_line(app, state, node, width));
-            let components = pve_health::components(state, details, &node.name, &app.profile);
+            let components = pve_health::components(state, &node.name, &app.profile);
             let faulty = components.iter();
             for component in faulty.filter(|it| it.is_faulty() && !it.shows_in_storage) {
                 let text = format!("{}: {}", component.title(), component.state);

@@ -9,7 +9,7 @@ use tokio::task::spawn_blocking;
 
 use super::extract;
 use crate::{
-    domain::{ApiKind, Kind, Lookup, ObjectRef, Text, VALUE_MASK, group_of},
+    domain::{ApiKind, Kind, Lookup, ObjectRef, StoredHost, Text, VALUE_MASK, group_of},
     insight::evidence::{Extract, Manifests},
     inventory::Inventory,
     mask::{mask_values, sanitize, without_secrets},
@@ -149,7 +149,7 @@ fn of_proxmox(inventory: &Inventory, object: &ObjectRef) -> Option<Value> {
     }
     let node = state.nodes.iter().find(|node| node.name == *name)?;
     let mut manifest = json!(node);
-    manifest["details"] = json!(inventory.pve_details(&object.key.namespace).host(name));
+    manifest["details"] = json!(StoredHost::from(node));
     Some(manifest)
 }
 

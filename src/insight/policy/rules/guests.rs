@@ -29,7 +29,7 @@ pub(in crate::insight::policy) fn not_checked(cx: &PolicyContext<'_>) -> Vec<Unj
         _ => None,
     });
     let unknown = needing_backup(cx).filter(|guest| {
-        guest.backup_status() == GuestBackup::Unknown || *archive(cx, guest) == Archive::Unreadable
+        guest.backup_status() == GuestBackup::Unknown || guest.archive == Archive::Unreadable
     });
     let mut hosts: Vec<_> = unread.chain(unknown.map(|guest| &guest.host)).collect();
     hosts.dedup();
@@ -54,12 +54,8 @@ fn needing_backup<'a>(cx: &'a PolicyContext<'_>) -> impl Iterator<Item = &'a Gue
     })
 }
 
-fn archive<'a>(cx: &'a PolicyContext<'_>, guest: &Guest) -> &'a Archive {
-    cx.inventory.pve_details(&guest.host).archive(guest.id)
-}
-
 fn finding(cx: &PolicyContext<'_>, guest: &Guest) -> Option<Finding> {
-    let mut volumes = guest.unsaved_volumes(archive(cx, guest));
+    let mut volumes = guest.unsaved_volumes(&guest.archive);
     volumes.retain(|(_, gap)| *gap != BackupGap::ArchiveUnreadable);
     let partial = || {
         let mut finding = ownerless_finding(RULE, Severity::Medium, guest.reference());

@@ -92,11 +92,7 @@ pub(crate) fn plan(
                 shutting_down.push(target.clone());
             }
         }
-        archives.push(
-            inventory
-                .pve_details(&object.key.namespace)
-                .archive(guest.id),
-        );
+        archives.push(&guest.archive);
         plan.commands.push(applied.command(&change));
         plan.targets.push(target);
         add_impact(&mut plan, inventory, &change, now);

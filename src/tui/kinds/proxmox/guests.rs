@@ -5,7 +5,7 @@ use super::{
     tasks::{describe_task, task_line},
 };
 use crate::{
-    domain::{Fill, Guest, GuestBackup, GuestDetails, GuestState, ObjectRef, PveState, PveTask},
+    domain::{Fill, Guest, GuestBackup, GuestState, ObjectRef, PveState, PveTask},
     insight::{capacity::Level, health::pve_health},
     text::{age, bytes, seconds},
     tui::{
@@ -188,8 +188,6 @@ impl Lines<'_> {
         ) else {
             return self.not_found();
         };
-        let details = inventory.pve_details(&object.key.namespace);
-        let details = details.guests.get(&guest.id).cloned().unwrap_or_default();
         self.head("Status");
         if let Some(at) = state.guests.iter().position(|other| other.id == guest.id) {
             self.columns(
@@ -199,13 +197,13 @@ impl Lines<'_> {
         }
         self.guest_status(state, guest);
         self.snapshots(guest);
-        self.backups(guest, &details);
-        self.configuration(guest, &details);
+        self.backups(guest);
+        self.configuration(guest);
         self.tasks(state, object);
     }
 
     /// Adds the settings that apply now, and the changes that wait for a restart.
-    fn configuration(&mut self, guest: &Guest, details: &GuestDetails) {
+    fn configuration(&mut self, guest: &Guest) {
         self.head("Configuration");
         if guest.config.is_empty() {
             self.note("The configuration was not read.", Level::Warning);
@@ -213,10 +211,10 @@ impl Lines<'_> {
         for (name, value) in &guest.config {
             self.field(name, &**value);
         }
-        if !details.pending.is_empty() {
+        if !guest.pending.is_empty() {
             self.head("Pending until the next start");
         }
-        for (name, value) in &details.pending {
+        for (name, value) in &guest.pending {
             self.field_at(name, value.as_deref().unwrap_or("removed"), Level::Warning);
         }
     }
@@ -308,7 +306,7 @@ impl Lines<'_> {
         }
     }
 
-    fn backups(&mut self, guest: &Guest, details: &GuestDetails) {
+    fn backups(&mut self, guest: &Guest) {
         match guest.backup_status() {
             GuestBackup::Unknown => {
                 self.head("Backups");
@@ -316,7 +314,7 @@ impl Lines<'_> {
                     "Not all backups can be read, so their age is unknown.",
                     Level::Warning,
                 );
-                let reason = details.unread_backups.as_deref();
+                let reason = guest.unread_backups.as_deref();
                 self.field("reason", reason.unwrap_or_default());
             }
             GuestBackup::Missing(defect) => {
@@ -326,7 +324,7 @@ impl Lines<'_> {
             }
             GuestBackup::Usable(_) => self.head(format!("Backups · {}", guest.backups.len())),
         }
-        for (volume, gap) in guest.unsaved_volumes(&details.archive) {
+        for (volume, gap) in guest.unsaved_volumes(&guest.archive) {
             self.note(format!("{volume} {gap}."), Level::Warning);
         }
         for backup in guest.backups.iter().take(BACKUPS) {

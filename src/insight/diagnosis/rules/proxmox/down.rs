@@ -84,12 +84,7 @@ fn stopped(cx: &mut Context<'_>, guest: &Guest, state: &PveState) {
             None => field(&subject, "config.onboot", "1"),
         },
     ];
-    let details = cx
-        .inventory()
-        .pve_details(&guest.host)
-        .guests
-        .get(&guest.id);
-    let unread = details.and_then(|details| details.unread_archive.as_deref());
+    let unread = guest.unread_archive.as_deref();
     let unread = unread.or_else(|| state.hidden_tasks(&guest.node));
     if let Some(reason) = unread {
         cx.unknown("not all tasks of the guest were checked", reason);

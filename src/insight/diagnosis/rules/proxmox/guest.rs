@@ -44,12 +44,7 @@ fn has_fault(cx: &mut Context<'_>, guest: &Guest, state: &PveState) -> bool {
     let before = cx.findings.mark();
     let node = state.node(&guest.node);
     if node.is_some_and(|node| host::reports_nothing(cx, state, node)) {
-        let details = cx
-            .inventory()
-            .pve_details(&guest.host)
-            .guests
-            .get(&guest.id);
-        match details.and_then(|details| details.own_status.as_deref()) {
+        match guest.own_status.as_deref() {
             Some(status) => run_state(cx, guest, status),
             None => cx.unknown(
                 "the guest was not checked",
@@ -244,7 +239,7 @@ fn backups(cx: &mut Context<'_>, guest: &Guest) {
         GuestBackup::Usable(at) => {
             let text = format!("{} ago", span(cx.age(at)));
 
-            let archive = cx.inventory().pve_details(&guest.host).archive(guest.id);
+            let archive = &guest.archive;
             let volumes = guest.volumes();
             let is_missing = |volume: &GuestVolume| {
                 volume
@@ -269,12 +264,7 @@ fn backups(cx: &mut Context<'_>, guest: &Guest) {
             cx.fail(text, "");
         }
         GuestBackup::Unknown => {
-            let details = cx
-                .inventory()
-                .pve_details(&guest.host)
-                .guests
-                .get(&guest.id);
-            let reason = details.and_then(|details| details.unread_backups.as_deref());
+            let reason = guest.unread_backups.as_deref();
             let reason = reason.unwrap_or("they could not be read");
             cx.unknown("backups were not checked", reason);
         }

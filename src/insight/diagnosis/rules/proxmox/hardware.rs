@@ -1,7 +1,7 @@
 //! Rules for the ZFS pools, thin pools and disks of a Proxmox VE host.
 
 use crate::{
-    domain::{ObjectRef, PveState, PveStorage},
+    domain::{ObjectRef, PveNode, PveState, PveStorage},
     insight::{
         Level,
         diagnosis::{
@@ -13,21 +13,18 @@ use crate::{
 };
 
 /// Examines all pools and disks of a host. Returns whether one has a fault.
-pub(super) fn examine(cx: &mut Context<'_>, host: &ObjectRef, state: &PveState) -> bool {
-    let (details, node) = (
-        cx.inventory().pve_details(&host.key.namespace),
-        &host.key.name,
-    );
-    for (what, reason) in unread_components(details.host(node)) {
+pub(super) fn examine(cx: &mut Context<'_>, state: &PveState, node: &PveNode) -> bool {
+    let host = super::host::named(&node.host, &node.name);
+    for (what, reason) in unread_components(node) {
         cx.unknown(format!("the {what} were not checked"), reason.as_str());
     }
-    let all = components(state, details, node, cx.case.profile);
+    let all = components(state, &node.name, cx.case.profile);
     for component in &all {
         check(cx, component);
     }
     for fault in HostFault::HARDWARE {
         let faulty = all.iter().filter(|it| it.fault == fault && it.is_faulty());
-        report(cx, host, &faulty.collect::<Vec<_>>());
+        report(cx, &host, &faulty.collect::<Vec<_>>());
     }
     all.iter().any(Component::is_faulty)
 }
@@ -41,9 +38,8 @@ pub(super) fn faulty_pool_of(
     if !matches!(&*storage.kind, "zfspool" | "lvmthin") {
         return None;
     }
-    let details = cx.inventory().pve_details(&storage.host);
-    let mut all = components(state, details, &storage.node, cx.case.profile).into_iter();
-    let Some(pool) = all.find(|pool| details.is_in_pool(storage, &pool.name)) else {
+    let mut all = components(state, &storage.node, cx.case.profile).into_iter();
+    let Some(pool) = all.find(|pool| storage.pool.as_ref() == Some(&pool.name)) else {
         let title = format!("the pool of storage {} was not checked", storage.name);
         cx.unknown(title, "it is not among the pools that were read");
         return None;

@@ -27,7 +27,7 @@ pub(super) fn examine(cx: &mut Context<'_>, state: &PveState, node: &PveNode) ->
     if node.status == "offline" {
         return true;
     }
-    let has_bad_hardware = hardware::examine(cx, &reference(node), state);
+    let has_bad_hardware = hardware::examine(cx, state, node);
     let lacks_storage = !reports_nothing && storage::examine_those_on(cx, state, &node.name);
     let has_failed_job = last_backup(cx, state, node);
     let guests = state.guests.iter().filter(|guest| guest.node == node.name);
@@ -71,7 +71,7 @@ fn silent(cx: &mut Context<'_>, state: &PveState, node: &PveNode) {
             field(&object, "guests[].status", text)
         }
     };
-    let values = if cx.inventory().pve_details(&node.host).host(name).responds {
+    let values = if node.responds {
         let response = "it responds to requests for its own status";
         cx.pass(format!("host {name} is up"), response);
         Comparison::between(status.clone(), field(&object, "API", response))

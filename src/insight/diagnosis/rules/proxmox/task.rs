@@ -20,11 +20,7 @@ pub(super) fn status_evidence(task: &PveTask) -> Evidence {
 
 /// Quotes the error in the log of a failed task, then its status. Says so if the log was not read.
 pub(super) fn failure_evidence(cx: &mut Context<'_>, task: &PveTask) -> Vec<Evidence> {
-    if let Some(reason) = cx
-        .inventory()
-        .pve_details(&task.host)
-        .unread_log(&task.upid)
-    {
+    if let Some(reason) = &task.unread_log {
         let title = format!("the log of the failed {} was not checked", task.describe());
         cx.unknown(title, reason.as_str());
     }
