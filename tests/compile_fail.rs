@@ -68,7 +68,7 @@ fn errors(program: &str) -> Vec<String> {
 
 /// Returns a function that passes one value of the type `given` to the writer of any server, `times` times.
 fn writes(given: &str, times: usize) -> String {
-    let body = "w.execute(c, e, Some(p), &|_| {}).await.ok();".repeat(times);
+    let body = "w.execute(c, e, p, &|_| {}).await.ok();".repeat(times);
     format!("pub async fn f(w: Writer<'_>, e: &Executor, p: &dyn Planner, c: {given}) {{ {body} }}")
 }
 

@@ -321,7 +321,7 @@ pub(super) async fn make_operation(
     let planner = ServerPlanner::of(ctx, snapshot, &rules);
     loop {
         replan::warn_of_concurrent(ctx, &mut plan);
-        let dry_run = writer.preflight(&mut plan, Some(&planner)).await;
+        let dry_run = writer.preflight(&mut plan, &planner).await;
         let change = plan.into_change(dry_run);
         print(change.summary());
         match &change.summary().dry_run {
@@ -381,7 +381,7 @@ async fn execute(
     let executor = executor(planner.ctx, &user());
     // after ctrl-c it ends its present request, and reports and journals how far it got
     let interrupts = stop_on_interrupt(stop);
-    let execution = writer.execute(authorized, &executor, Some(planner), &on_progress);
+    let execution = writer.execute(authorized, &executor, planner, &on_progress);
     tokio::select! {
         biased;
         () = interrupts => {

@@ -46,10 +46,7 @@ pub(super) async fn try_out(
     let connection = WriteConnection::of(ctx, &plan, None, Stop::default()).await;
     let connection = connection.map_err(|err| NotAttempted::Connection(err.to_string()))?;
     let planner = ServerPlanner::of(ctx, snapshot, rules);
-    let dry_run = connection
-        .writer()
-        .preflight(&mut plan, Some(&planner))
-        .await;
+    let dry_run = connection.writer().preflight(&mut plan, &planner).await;
     match dry_run {
         DryRun::Refused(reason) | DryRun::Unknown(reason) => Err(NotAttempted::DryRun(reason)),
         passed => Ok((connection, plan.into_change(passed))),
@@ -70,7 +67,7 @@ pub(super) async fn perform(
     );
     let writer = connection.writer();
     let executed = writer
-        .execute(authorize(change)?, &executor, Some(&planner), &|_| {})
+        .execute(authorize(change)?, &executor, &planner, &|_| {})
         .await?;
     Ok(executed.outcome)
 }

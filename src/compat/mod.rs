@@ -4,5 +4,4 @@
 //! Each module here is named after the layer that re-exports its items under their released paths.
 //! No other code may use them, which `tests/architecture.rs` checks.
 
-pub(crate) mod redbutton;
 pub(crate) mod sources;

@@ -30,12 +30,7 @@ impl OperationWorker {
         let planner = self.planner((*inputs).clone());
         replan::before_dialog(&self.ctx, self.reader.clone(), *inputs, &mut plan).await;
         let dry_run = match self.connect(&plan, Stop::default()).await {
-            Ok(connection) => {
-                connection
-                    .writer()
-                    .preflight(&mut plan, Some(&planner))
-                    .await
-            }
+            Ok(connection) => connection.writer().preflight(&mut plan, &planner).await,
             Err(err) => DryRun::Unknown(err.to_string()),
         };
         if plan.is_for_alertmanager() && matches!(dry_run, DryRun::Refused(_)) {
@@ -104,7 +99,7 @@ impl OperationWorker {
         let writer = connection.writer();
         let planner = self.planner(inputs);
         let executed = writer
-            .execute(confirmed, &executor, Some(&planner), &on_progress)
+            .execute(confirmed, &executor, &planner, &on_progress)
             .await;
         match writer {
             Writer::Kubernetes(_) | Writer::ArgoCd(_) => {}

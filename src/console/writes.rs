@@ -5,7 +5,7 @@ use std::path::Path;
 use crate::{
     domain::Time,
     journal::{EntryKind, Journal, ProgressLog, ProgressLogError, Record},
-    redbutton::{Readers, recover_within},
+    redbutton::{Readers, recover},
     runtime::{backends, context::Ctx},
     sources::kube::KubeReader,
     tui::{Event, EventSender},
@@ -40,7 +40,7 @@ pub(super) async fn recover_all(
     };
     let mut found = Vec::new();
     for intent in &intents {
-        found.push(recover_within(readers, ctx.timeout(), &journal, intent).await);
+        found.push(recover(readers, ctx.timeout(), &journal, intent).await);
     }
     ui.send(Event::Rechecked(found)).await.ok();
 }

@@ -17,9 +17,6 @@ mod planner;
 pub(crate) mod requests;
 pub(crate) mod reveal;
 
-pub use crate::compat::redbutton::{
-    Action, Confirmed, Plan, Preflighted, plan, plan_part, recover, renamed::*,
-};
 pub(crate) use exec::alertmanager::SilenceWriter;
 pub use exec::argocd::ArgoWriter;
 pub use exec::conflict::Planner;
@@ -30,7 +27,7 @@ pub(crate) use exec::keeper::{Keeper, NotKept};
 pub use exec::kube::KubeWriter;
 pub(crate) use exec::kube::apply_dry_run::{ApplyDryRun, ApplyMethod, ManifestChange};
 pub use exec::proxmox::PveWriter;
-pub(crate) use exec::recover::recover_within;
+pub(crate) use exec::recover::recover;
 pub use exec::recover::{Readers, Settled};
 pub use exec::writer::{Executed, Writer};
 pub use gate::change::Change;
@@ -57,7 +54,6 @@ pub(crate) use model::{
     data_effect::{Exposure, KeepOffer},
     drift::{InGit, when_healed},
     git_way::{GitField, GitLookup, GitWay},
-    plan::TargetDetails,
 };
 pub use model::{
     dry_run::DryRun,

@@ -7,7 +7,7 @@ use super::{
     to_plan::{
         extent::{Reached, reached_by},
         of_refused, plan_command, plan_remaining,
-        unplanned::{Approval, UNCHECKED_DATA, Unknown, may_delete_unlisted_pvcs},
+        unplanned::{Approval, UNCHECKED_DATA, Unknown},
         write_scope::{self, LineScopes},
     },
 };
@@ -65,23 +65,8 @@ impl Assessment {
 
     /// The assessment of a command about which nothing is known but its verdict.
     pub(crate) fn unknown() -> Self {
-        Self::unplanned(None, OperationPlan::new(Operation::DELETE, String::new()))
-    }
-
-    /// The assessment of a command for which no cluster is read.
-    pub(crate) fn without_cluster(judgement: &Judgement) -> Self {
-        let mut effect = OperationPlan::new(Operation::DELETE, String::new());
-        if may_delete_unlisted_pvcs(judgement) {
-            effect.require_override(DataAtRisk::Lost);
-        }
-        Self::unplanned(None, effect)
-    }
-
-    fn unplanned(refusal: Option<Refusal>, effect: OperationPlan) -> Self {
-        Self::Unplanned(Box::new(Reach {
-            refusal,
-            ..Reach::new(effect)
-        }))
+        let effect = OperationPlan::new(Operation::DELETE, String::new());
+        Self::Unplanned(Box::new(Reach::new(effect)))
     }
 
     /// Whether a command may delete data, however mild its tier is.

@@ -26,7 +26,6 @@ mod verdict;
 mod words;
 
 pub(crate) use super::gate::needs::Needs;
-pub use crate::compat::redbutton::command::{Cleared, as_plan, clear, objection, typed_for};
 pub(crate) use assess::Assessment;
 pub(crate) use catalog::is_kubectl;
 pub(crate) use catalog::terminal::TerminalUse;

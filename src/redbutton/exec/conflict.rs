@@ -81,13 +81,12 @@ impl<'a> Attempt<'a> {
 
 /// Checks or runs the Kubernetes calls of one plan.
 pub(super) struct KubeCalls<'a> {
-    /// Without it, a conflict is a failure.
-    planner: Option<&'a dyn Planner>,
+    planner: &'a dyn Planner,
     successor: OnceLock<OperationPlan>,
 }
 
 impl<'a> KubeCalls<'a> {
-    pub(super) const fn new(planner: Option<&'a dyn Planner>) -> Self {
+    pub(super) const fn new(planner: &'a dyn Planner) -> Self {
         Self {
             planner,
             successor: OnceLock::new(),
@@ -143,7 +142,7 @@ impl<'a> KubeCalls<'a> {
         session: &Session<'_>,
         attempt: &mut Attempt<'_>,
     ) -> Result<bool, NotRepeated> {
-        let Some((conflict, planner)) = session.take_conflict().zip(self.planner) else {
+        let Some(conflict) = session.take_conflict() else {
             return Ok(false);
         };
         if conflict == Conflict::Version && session.may_have_written() {
@@ -154,7 +153,7 @@ impl<'a> KubeCalls<'a> {
         }
         // the other targets of a batch may have had their change by now
         let own_part = attempt.plan.narrowed_to(&attempt.planned.target.object);
-        let mut current = planner.plan_again(&own_part).await?;
+        let mut current = self.planner.plan_again(&own_part).await?;
         if session.is_stopped() {
             return Err(NotRepeated::Stopped);
         }

@@ -25,7 +25,7 @@ pub enum NotStarted {
 }
 
 impl NotStarted {
-    /// The message of the released writers, and of the tray.
+    /// The message for the user.
     pub(crate) fn describe(&self) -> String {
         format!("{self}; nothing was done")
     }

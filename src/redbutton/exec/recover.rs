@@ -59,7 +59,7 @@ enum ReadFailure {
 
 /// Reads the objects of an intent and journals their state as its outcome. If one cannot be read, the intent
 /// stays open and is offered again. `timeout` is for the requests to Proxmox VE.
-pub(crate) async fn recover_within(
+pub(crate) async fn recover(
     readers: Readers<'_>,
     timeout: RequestTimeout,
     journal: &Journal,

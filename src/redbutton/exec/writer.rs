@@ -62,20 +62,15 @@ pub enum Writer<'a> {
 }
 
 impl<'a> Writer<'a> {
-    /// Checks a plan before its dialog opens, and adds what only the server knows. With a planner, an
-    /// outdated plan is replaced. One for Argo CD is refused: see [`OperationPlan::revised`].
-    pub async fn preflight(
-        self,
-        plan: &mut OperationPlan,
-        planner: Option<&dyn Planner>,
-    ) -> DryRun {
+    /// Checks a plan before its dialog opens, and adds what only the server knows. An outdated plan
+    /// is replaced. One for Argo CD is refused: see [`OperationPlan::revised`].
+    pub async fn preflight(self, plan: &mut OperationPlan, planner: &dyn Planner) -> DryRun {
         let mut new_plans = 0;
         loop {
             let kube_calls = KubeCalls::new(planner);
             let dry_run = self.preflight_once(plan, &kube_calls).await;
             if kube_calls.into_successor().is_some()
                 && new_plans < MAX_NEW_PLANS
-                && let Some(planner) = planner
                 && let Ok(current) = planner.plan_again(plan).await
             {
                 *plan = current;
@@ -105,10 +100,6 @@ impl<'a> Writer<'a> {
     }
 
     /// Checks each request without changing anything, and returns the first failure.
-    pub(crate) async fn dry_run(self, plan: &OperationPlan) -> DryRun {
-        self.check_calls(plan, &KubeCalls::new(None)).await
-    }
-
     async fn check_calls(self, plan: &OperationPlan, kube_calls: &KubeCalls<'_>) -> DryRun {
         if matches!(self, Self::Kubernetes(_)) && !KubeWriter::can_dry_run(plan) {
             return DryRun::None;
@@ -197,7 +188,7 @@ impl<'a> Writer<'a> {
         self,
         authorized: Authorized<OperationPlan>,
         executor: &Executor,
-        planner: Option<&dyn Planner>,
+        planner: &dyn Planner,
         on_progress: &(dyn Fn(String) + Send + Sync),
     ) -> Result<Executed, NotStarted> {
         let running = executor.begin(authorized.authorization()).await?;

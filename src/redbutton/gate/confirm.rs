@@ -76,7 +76,42 @@ pub(crate) struct Authorization {
     at: Time,
 }
 
-/// A confirmed change with its work. Only this module creates one, and executing it consumes it.
+/// A confirmed change with its work. A writer takes one by value:
+///
+/// ```no_run
+/// # use redbutton::redbutton::*;
+/// async fn once(w: Writer<'_>, e: &Executor, p: &dyn Planner, change: Authorized<OperationPlan>) {
+///     w.execute(change, e, p, &|_| {}).await.ok();
+/// }
+/// ```
+///
+/// It can be used only once,
+///
+/// ```compile_fail,E0382
+/// # use redbutton::redbutton::*;
+/// async fn twice(w: Writer<'_>, e: &Executor, p: &dyn Planner, change: Authorized<OperationPlan>) {
+///     w.execute(change, e, p, &|_| {}).await.ok();
+///     w.execute(change, e, p, &|_| {}).await.ok();
+/// }
+/// ```
+///
+/// a change that has only had its dry run is not enough,
+///
+/// ```compile_fail,E0308
+/// # use redbutton::redbutton::*;
+/// async fn unconfirmed(w: Writer<'_>, e: &Executor, p: &dyn Planner, change: Change<OperationPlan>) {
+///     w.execute(change, e, p, &|_| {}).await.ok();
+/// }
+/// ```
+///
+/// and only this module can create one:
+///
+/// ```compile_fail,E0451
+/// # use redbutton::redbutton::*;
+/// fn forge(work: OperationPlan) -> Authorized<OperationPlan> {
+///     Authorized { authorization: std::process::abort(), work }
+/// }
+/// ```
 #[derive(Debug)]
 pub struct Authorized<W = Work> {
     authorization: Authorization,
@@ -182,11 +217,6 @@ impl Authorization {
     /// The reason in the user's own words, if there is one.
     pub(in crate::redbutton) fn stated_reason(&self) -> Option<&str> {
         self.is_reason_stated.then_some(self.reason.as_str())
-    }
-
-    /// The typed override of the backup rule. Empty where none was needed.
-    pub(crate) fn overridden(&self) -> &str {
-        &self.overridden
     }
 
     /// The time of the confirmation.

@@ -1,9 +1,6 @@
 //! The lines that describe the impact of a change.
 
-use std::sync::Arc;
-
 use super::{drift::FieldDrift, git_way::GitWay};
-use crate::redbutton::TargetDetails;
 
 /// The severity of an impact line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -43,7 +40,6 @@ pub struct ImpactLine {
     /// The field that it says Argo CD may set back.
     pub(super) drift: Option<Box<FieldDrift>>,
     pub(in crate::redbutton) first_view: FirstView,
-    pub(crate) compat_details: CompatDetails,
 }
 
 /// The form of a line in the first view of a dialog. The details and the journal have its text.
@@ -65,19 +61,6 @@ pub(in crate::redbutton) struct ListEntry {
     pub item: String,
 }
 
-/// The details of a plan while a released caller holds it. The released `Plan` has no other private
-/// place for them. Only `src/compat` fills and reads this, and it is no part of the line.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct CompatDetails(pub Option<Arc<TargetDetails>>);
-
-impl PartialEq for CompatDetails {
-    fn eq(&self, _: &Self) -> bool {
-        true
-    }
-}
-
-impl Eq for CompatDetails {}
-
 impl ImpactLine {
     /// A line about one object, or about the whole change.
     #[must_use]
@@ -91,7 +74,6 @@ impl ImpactLine {
             git_way: None,
             drift: None,
             first_view: FirstView::default(),
-            compat_details: CompatDetails::default(),
         }
     }
 

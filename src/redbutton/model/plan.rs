@@ -102,14 +102,14 @@ pub struct OperationPlan {
     pub evicted: Vec<Vec<Target>>,
     /// The part that concerns Argo CD Applications.
     pub apps: AppPart,
-    pub(crate) details: TargetDetails,
+    pub(in crate::redbutton) details: TargetDetails,
     /// The steps of the chosen way.
     pub(in crate::redbutton) steps: Vec<Step>,
 }
 
 /// What the requests need to know about the targets, beyond their names and versions.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct TargetDetails {
+pub(in crate::redbutton) struct TargetDetails {
     /// The API resources of their kinds, where a kind does not tell enough.
     resources: Vec<ApiResource>,
     /// For each that has one, the Application that manages it with self-heal.
@@ -217,7 +217,7 @@ impl OperationPlan {
     }
 
     /// Applies the configured tiers and cool-down.
-    pub(crate) fn apply_rules(&mut self, rules: &Rules) {
+    pub(in crate::redbutton) fn apply_rules(&mut self, rules: &Rules) {
         let configured = self.operation.tier(rules);
         self.impact
             .extend(rules.describe_raise(self.operation.name(), self.tier));

@@ -1,6 +1,6 @@
 //! Plans the operations that offer the user their ways.
 
-use std::{fmt, panic::RefUnwindSafe, sync::Arc};
+use std::{fmt, sync::Arc};
 
 use super::{
     Inputs, Operation, Rollback,
@@ -41,7 +41,7 @@ pub struct Guided {
 }
 
 /// Plans an operation for one object, with the user's options.
-pub(super) type WaysFn = Arc<dyn Fn(&Inputs<'_>, &ObjectRef) -> Ways + Send + Sync + RefUnwindSafe>;
+pub(super) type WaysFn = Arc<dyn Fn(&Inputs<'_>, &ObjectRef) -> Ways + Send + Sync>;
 
 /// What a guided operation was asked for, so that it can be planned again.
 #[derive(Clone)]

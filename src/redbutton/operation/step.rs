@@ -1,6 +1,6 @@
 //! What an operation does to one object, as data.
 
-use std::{fmt::Debug, panic::RefUnwindSafe, sync::Arc, time::Duration};
+use std::{fmt::Debug, sync::Arc, time::Duration};
 
 use futures::future::BoxFuture;
 use serde_json::Value;
@@ -140,9 +140,7 @@ impl OperationPlan {
 }
 
 /// The Kubernetes requests for one target, and the wait for their effect. It sets its own preconditions.
-pub(in crate::redbutton) trait Procedure:
-    Debug + Send + Sync + RefUnwindSafe
-{
+pub(in crate::redbutton) trait Procedure: Debug + Send + Sync {
     /// The tier that this run needs, where that is above its operation's.
     fn tier(&self) -> Option<Tier> {
         None

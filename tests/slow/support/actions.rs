@@ -119,7 +119,7 @@ impl Operator {
         writer: Writer<'_>,
         mut plan: OperationPlan,
     ) -> (OperationPlan, DryRun) {
-        let dry_run = writer.preflight(&mut plan, Some(&self.planner())).await;
+        let dry_run = writer.preflight(&mut plan, &self.planner()).await;
         (plan, dry_run)
     }
 
@@ -131,7 +131,7 @@ impl Operator {
     ) -> Executed {
         let executor = executor(&self.ctx, "tester");
         let planner = self.planner();
-        let execution = writer.execute(authorized, &executor, Some(&planner), on_progress);
+        let execution = writer.execute(authorized, &executor, &planner, on_progress);
         execution.await.unwrap()
     }
 }

@@ -144,10 +144,7 @@ async fn refreshed(
     let connection = WriteConnection::of(ctx, &plan, None, Stop::default()).await?;
     let planner = ServerPlanner::of(ctx, snapshot, rules);
     loop {
-        let result = connection
-            .writer()
-            .preflight(&mut plan, Some(&planner))
-            .await;
+        let result = connection.writer().preflight(&mut plan, &planner).await;
         match (
             plan.revised(&snapshot.inventory, &ctx.profile, ctx.now()),
             result,

@@ -1,15 +1,10 @@
 //! Typed commands whose effect on volumes is not computed.
 
-use super::{extent::has_flag, plan_command};
+use super::extent::has_flag;
 use crate::{
-    domain::{Kind, Profile, Time},
-    inventory::Inventory,
+    domain::Kind,
     redbutton::{
-        command::{
-            Judgement,
-            catalog::invocation::Call,
-            normalize::{Command, Context, commands},
-        },
+        command::{catalog::invocation::Call, normalize::Command},
         model::data_effect::Exposure,
     },
 };
@@ -81,19 +76,6 @@ impl Unknown {
             self.reason
         )
     }
-}
-
-/// Whether a command without a plan deletes objects that may hold data. Where no cluster is known, it
-/// needs the typed override.
-pub(in crate::redbutton::command) fn may_delete_unlisted_pvcs(judgement: &Judgement) -> bool {
-    let deletes = |command: &Command| {
-        command
-            .call()
-            .is_some_and(|call| deletes_data(command, &call))
-    };
-    let (nothing, profile) = (Inventory::new(), Profile::default());
-    commands(judgement, Context::Named("")).iter().any(deletes)
-        && plan_command(judgement, &nothing, &profile, Time::UNIX_EPOCH).is_none()
 }
 
 /// Whether a command deletes objects that may hold data, judged by its words alone.

@@ -43,14 +43,10 @@ impl PveWriter {
             return Ok(LiveSnapshot::default());
         };
         let rows = self.snapshots(target).await?;
-        let mut matching = rows.iter().filter(|row| {
-            row["snaptime"].as_i64() == Some(second) && name.is_none_or(|name| row["name"] == name)
-        });
-        let row = match (matching.next(), matching.next()) {
-            (Some(row), None) => row,
-            (Some(_), Some(_)) => return Err(CheckError::SnapshotAmbiguous),
-            (None, _) => return Err(CheckError::SnapshotMissing),
-        };
+        let row = rows
+            .iter()
+            .find(|row| row["snaptime"].as_i64() == Some(second) && row["name"].as_str() == name)
+            .ok_or(CheckError::SnapshotMissing)?;
         if let (GuestOperation::Rollback(_), Some(state)) = (operation, row["snapstate"].as_str()) {
             return Err(CheckError::SnapshotUnfinished(state.to_owned()));
         }

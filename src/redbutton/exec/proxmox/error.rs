@@ -100,8 +100,6 @@ pub(super) enum CheckError {
     Unsupported,
     #[error("the snapshot no longer exists")]
     SnapshotMissing,
-    #[error("several snapshots have that time")]
-    SnapshotAmbiguous,
     #[error(
         "{0} has a volume without snapshots, such as a raw image on a directory or share, plain LVM or a bind mount: back it up instead"
     )]

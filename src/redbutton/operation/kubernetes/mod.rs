@@ -13,7 +13,7 @@ mod trigger;
 pub(super) mod undo;
 pub(super) mod workload;
 
-use std::{fmt::Debug, panic::RefUnwindSafe, sync::Arc};
+use std::{fmt::Debug, sync::Arc};
 
 use futures::future::BoxFuture;
 
@@ -34,9 +34,7 @@ use crate::{
 };
 
 /// A family of operations, each of which changes one object of a cluster.
-pub(in crate::redbutton) trait KubeOperation:
-    Debug + Send + Sync + RefUnwindSafe
-{
+pub(in crate::redbutton) trait KubeOperation: Debug + Send + Sync {
     /// Its entry in a menu.
     fn label(&self) -> String;
 

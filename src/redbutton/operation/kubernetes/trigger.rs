@@ -1,6 +1,6 @@
 //! Asks the controller of an object to act now, with one write, and follows its answer.
 
-use std::{fmt::Debug, panic::RefUnwindSafe, sync::Arc, time::Duration};
+use std::{fmt::Debug, sync::Arc, time::Duration};
 
 use futures::future::BoxFuture;
 use serde_json::Value;
@@ -32,7 +32,7 @@ pub(super) enum Write {
 }
 
 /// The protocol of one controller.
-pub(super) trait Trigger: Debug + Send + Sync + RefUnwindSafe + 'static {
+pub(super) trait Trigger: Debug + Send + Sync + 'static {
     /// The longest wait for the controller.
     const TIMEOUT: Duration;
 
