@@ -284,7 +284,7 @@ fn prompt<W>(change: &Change<W>, offers_keeping: bool) -> Result<Reply, ConfirmE
             DETAILS => print_sections(change.summary().details()),
             KEEP if offers_keeping => return Ok(Reply::Keep),
             "y" | YES if needs.typed.is_empty() => return Ok(Reply::Proceed),
-            answer if !answer.is_empty() && needs.accepts(answer) => return Ok(Reply::Proceed),
+            answer if !answer.is_empty() && answer == needs.typed => return Ok(Reply::Proceed),
             _ => return Err(ConfirmError::Cancelled),
         }
     }

@@ -7,7 +7,7 @@ use crate::{
     redbutton::{
         Change, DryRun, ImpactLevel, ImpactLine, OperationPlan, Route, Tier,
         command::{TerminalUse, terminal_use},
-        gate::{needs::Needs, summary::Summary},
+        gate::summary::Summary,
         git::{TypedPush, only_changes_checkout},
         model::{prediction::Prediction, stakes::Stakes},
     },
@@ -60,26 +60,23 @@ impl TypedCommand {
                 && effect.differences.is_empty(),
             is_uncertain: self.assessment.is_uncertain(is_asked(judgement)),
             is_typed: true,
-            word: match self.typed_for_parts(|needs| needs.typed) {
+            word: match self.typed_for_parts() {
                 Some(texts) => texts,
                 None if effect.is_routine => String::new(),
                 None => destructive_word(judgement),
             },
-            former_word: self
-                .typed_for_parts(|needs| needs.formerly_typed)
-                .unwrap_or_default(),
             ..effect
         };
         Change::new(summary, self)
     }
 
     /// The texts that the commands of a line need typed by themselves, if there are any.
-    fn typed_for_parts(&self, text: fn(Needs) -> String) -> Option<String> {
+    fn typed_for_parts(&self) -> Option<String> {
         let mut texts: Vec<String> = self
             .assessment
             .parts()
             .iter()
-            .map(|part| text(part.needs()))
+            .map(|part| part.needs().typed)
             .collect();
         texts.retain(|text| !text.is_empty());
         texts.dedup();

@@ -169,7 +169,7 @@ impl<W> Change<W> {
         if cooling > 0 {
             return Some(GateError::CoolDown(cooling));
         }
-        (!needs.accepts(answer.typed)).then(|| GateError::Typed(needs.typed.clone()))
+        (answer.typed != needs.typed).then(|| GateError::Typed(needs.typed.clone()))
     }
 
     /// Confirms it, or returns it with the objection.

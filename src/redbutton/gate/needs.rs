@@ -15,8 +15,6 @@ pub struct Needs {
     pub confirmation: bool,
     /// The text that confirms it; empty if there is none.
     pub typed: String,
-    /// The text that earlier versions asked for. Scripts and habits still give it.
-    pub formerly_typed: String,
     /// What that text is, unless it explains itself.
     pub typed_hint: &'static str,
     /// Whether that text overrides the backup rule.
@@ -28,11 +26,6 @@ pub struct Needs {
 }
 
 impl Needs {
-    /// Whether a text confirms the change.
-    pub(crate) fn accepts(&self, typed: &str) -> bool {
-        typed == self.typed || typed == self.formerly_typed
-    }
-
     pub(super) fn of(change: &Summary) -> Self {
         let is_override = change.volumes.needs_override();
         let can_be_approved = !change.volumes.reaches_data() && !change.is_uncertain;
@@ -55,7 +48,6 @@ impl Needs {
                 Route::Reveal => true,
             },
             confirmation: !(change.is_approved && can_be_approved),
-            formerly_typed: former_text(change).unwrap_or_else(|| typed.clone()),
             typed,
             typed_hint,
             is_override,
@@ -102,17 +94,5 @@ fn typed_text(change: &Summary, is_batch: bool) -> (String, &'static str) {
         ),
 
         (_, _, true) => (format!("{name} {targets}"), "the first name and count"),
-    }
-}
-
-/// Returns the text that earlier versions asked for, where they asked for more.
-fn former_text(change: &Summary) -> Option<String> {
-    match (change.targets.as_slice(), change.tier, change.count) {
-        _ if change.volumes.needs_override() => None,
-        ([], ..) => Some(change.former_word.clone()).filter(|word| !word.is_empty()),
-        ([one], Tier::Catastrophe, Count::Evicted(pods)) => Some(format!("{} {pods}", one.called)),
-        ([one], Tier::Catastrophe, _) => Some(format!("{} 1", one.called)),
-        ([one], _, Count::RecreatedPods) => Some(one.called.clone()),
-        _ => None,
     }
 }

@@ -67,8 +67,6 @@ pub(crate) struct Summary {
     pub count: Count,
     /// The text to type if its targets and volumes ask for none.
     pub word: String,
-    /// The text that earlier versions asked for in its place; may be empty.
-    pub former_word: String,
     /// The configured cool-down.
     pub cool_down_seconds: i64,
 }
@@ -143,7 +141,6 @@ impl Summary {
             takes_yes: false,
             count: Count::Targets,
             word: String::new(),
-            former_word: String::new(),
             cool_down_seconds: 0,
         }
     }

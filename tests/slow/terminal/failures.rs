@@ -298,7 +298,7 @@ fn run_subcommand_shows_the_impact_and_asks_for_confirmation() {
     assert!(!output.contains("reclaim policy"), "{output}");
     assert!(run_with_answer("?\rno", "not run").contains("(reclaim policy Delete)"));
     // Even a correct text is rejected if it arrives before the prompt could have been read.
-    run_with_answer("plex-config 1", "not run: confirmed in less than 3 s");
+    run_with_answer("plex-config", "not run: confirmed in less than 3 s");
     let path = "/api/v1/namespaces/media/persistentvolumeclaims/plex-config";
     assert!(session.get(path).is_some());
 }

@@ -325,7 +325,7 @@ pub(super) fn key(app: &mut App, key: KeyEvent, mut dialog: Box<ConfirmDialog>) 
         return reason_key(app, key, dialog);
     }
     let needs_typed_text = dialog.needs_typed_text();
-    let is_complete = dialog.change.needs().accepts(&dialog.answer.typed);
+    let is_complete = dialog.answer.typed == dialog.change.needs().typed;
     match dialog.answer.press(key, needs_typed_text, is_complete) {
         KeyOutcome::Enter if dialog.change.is_refused() => return cancel(app, *dialog),
         KeyOutcome::Confirm => return submit(app, dialog),

@@ -50,7 +50,7 @@ pub(super) fn lines(
     if dialog.needs_typed_text() {
         let typed = &*dialog.answer.typed;
         let style = match typed {
-            _ if needs.accepts(typed) => theme.good(),
+            _ if typed == needs.typed => theme.good(),
             _ if needs.typed.starts_with(typed) => theme.text(),
             _ => theme.broken(),
         };

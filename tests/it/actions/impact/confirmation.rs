@@ -105,14 +105,14 @@ fn assert_shows(app: &mut App, text: &str) {
 fn nothing_is_sent_if_the_backup_is_deleted_during_the_dialog() {
     let mut app = console(&saved(), "");
     delete_first_pvc(&mut app);
-    assert!(confirm(&mut app, "data 1"), "{}", drawn(&mut app, 160, 50));
+    assert!(confirm(&mut app, "data"), "{}", drawn(&mut app, 160, 50));
 
     let mut app = console(&saved(), "");
     delete_first_pvc(&mut app);
     delete_snapshot(&mut app);
-    assert!(!confirm(&mut app, "data 1"));
+    assert!(!confirm(&mut app, "data"));
     assert_shows(&mut app, "the backup of PVC db/data was proven");
-    assert!(!confirm(&mut app, "data 1"));
+    assert!(!confirm(&mut app, "data"));
 }
 
 #[test]

@@ -317,11 +317,12 @@ fn the_dialog_itself_asks_for_the_reason_and_that_does_not_confirm_it() {
 }
 
 #[test]
-fn a_matching_text_is_confirmed_with_enter_or_as_in_earlier_versions() {
+fn a_matching_text_is_confirmed_with_enter_or_with_tab_and_y() {
     let raised = [("workload.restart".to_owned(), "catastrophe".to_owned())].into();
     for (keys, answer, confirms) in [
         ("homer", KeyCode::Enter, true),
-        ("homer 1<tab>", KeyCode::Char('y'), true),
+        ("homer<tab>", KeyCode::Char('y'), true),
+        ("homer 1", KeyCode::Enter, false),
         ("homer 2", KeyCode::Enter, false),
         ("", KeyCode::Enter, false),
     ] {
