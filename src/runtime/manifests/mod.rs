@@ -27,6 +27,7 @@ use crate::{
         config_data::SecretAccess,
         dump::{self, Dump, DumpError, DumpProgress, Skipped},
     },
+    text_file,
     yaml::{self, edit::Lines},
 };
 use charts::ChartDir;
@@ -201,7 +202,7 @@ impl Manifests {
                     .extension()
                     .is_some_and(|end| end == "yaml" || end == "yml");
             let written = if is_manifest {
-                std::fs::read_to_string(path).unwrap_or_default()
+                text_file::read(&path).unwrap_or_default()
             } else {
                 String::new()
             };
