@@ -33,8 +33,27 @@ pub(crate) fn split(path: &str) -> (&str, &str) {
     path.rsplit_once('/').unwrap_or(("", path))
 }
 
-/// Returns the way from `dir` to a path.
+/// Returns the way from `dir` to a path. It ends with the path's name, also if that is `dir` itself.
 pub(crate) fn relative(dir: &str, path: &str) -> String {
-    let way = pathdiff::diff_paths(path, dir);
-    way.map_or_else(|| path.into(), |way| way.to_string_lossy().into_owned())
+    let (parent, name) = split(path);
+    let way = pathdiff::diff_paths(parent, dir).unwrap_or_else(|| parent.into());
+    way.join(name).to_string_lossy().into_owned()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_way_to_a_path_ends_with_its_name() {
+        for (dir, path, expected) in [
+            ("", "a/b", "a/b"),
+            ("a", "a/b/c", "b/c"),
+            ("a/b", "a/c", "../c"),
+            ("a/b", "c", "../../c"),
+            ("a/b", "a/b", "../b"),
+        ] {
+            assert_eq!(relative(dir, path), expected);
+        }
+    }
 }
