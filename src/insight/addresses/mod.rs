@@ -7,6 +7,8 @@ pub(crate) mod urls;
 
 use std::sync::Arc;
 
+use url::{Position, Url};
+
 use self::urls::urls_of;
 use crate::{
     domain::{
@@ -141,12 +143,13 @@ fn served_by(kind: Kind, object: &Object) -> Vec<FoundAddress> {
     let served = urls_of(object).into_iter();
     let usable = served.filter(|served| served.caveat.is_none());
     let addresses = usable.filter_map(|served| {
-        let (scheme, rest) = served.url.trim_end_matches('/').split_once("://")?;
+        let url = Url::parse(&served.url).ok()?;
+        let path = url.path().trim_end_matches('/');
         // the path `/api` only limits what is exposed, and the clients add it
-        let base = rest.strip_suffix("/api").unwrap_or(rest);
+        let base = path.strip_suffix("/api").unwrap_or(path);
         let is_api = !base.ends_with("/federate") && !base.ends_with("/metrics");
         is_api.then(|| FoundAddress {
-            url: format!("{scheme}://{base}"),
+            url: format!("{}{base}", &url[..Position::BeforePath]),
             kind,
             key: object.meta().key.clone(),
             forward: None,

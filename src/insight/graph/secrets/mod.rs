@@ -14,6 +14,8 @@ mod writer;
 
 use std::sync::Arc;
 
+use url::Url;
+
 use super::{Graph, Relation};
 use crate::domain::{Custom, Key, Kind, ObjectRef, Service, Workload, distinct};
 
@@ -69,14 +71,13 @@ impl<'a> Graph<'a> {
     /// Returns the Service that a store or an issuer calls. The controller makes the call, so a short
     /// name is looked up in the controller's namespace.
     pub(crate) fn provider_of(&self, source: &Source<'_>) -> Option<Arc<Service>> {
-        let (_scheme, rest) = source.address()?.split_once("://")?;
-        let host = rest.split([':', '/']).next()?;
+        let address = Url::parse(source.address()?).ok()?;
         let controllers = source.operator().controllers(self.inventory);
         let namespace = match controllers.first() {
             Some(controller) => controller.meta.namespace(),
             None => &source.object.key.namespace,
         };
-        self.service_of(namespace, host)
+        self.service_of(namespace, address.host_str()?)
     }
 
     /// Returns the workloads behind the provider of a store or an issuer.
