@@ -4,22 +4,23 @@
 //! kilobytes each. These methods sort indices through a `dyn` comparator instead. That costs an
 //! allocation and an indirect call, so code that runs for every object uses the standard sorts.
 
-use std::{cmp::Ordering, collections::BTreeSet};
+use std::{cmp::Ordering, hash::Hash};
+
+use itertools::Itertools;
 
 /// Keeps the first of equal items, in their order.
-pub(crate) fn distinct<T: Clone + Ord>(
+pub(crate) fn distinct<T: Clone + Eq + Hash>(
     items: impl IntoIterator<Item = T>,
 ) -> impl Iterator<Item = T> {
-    distinct_by(items, T::clone)
+    items.into_iter().unique()
 }
 
 /// Keeps the first item with each key.
-pub(crate) fn distinct_by<T, K: Ord>(
+pub(crate) fn distinct_by<T, K: Eq + Hash>(
     items: impl IntoIterator<Item = T>,
     key: impl Fn(&T) -> K,
 ) -> impl Iterator<Item = T> {
-    let mut seen = BTreeSet::new();
-    items.into_iter().filter(move |item| seen.insert(key(item)))
+    items.into_iter().unique_by(key)
 }
 
 /// The stable sorts of a slice, with one copy of the algorithm for all callers.

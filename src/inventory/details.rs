@@ -15,7 +15,7 @@ use crate::domain::{
 type LazyConfigData = LazyLock<ConfigData, Box<dyn FnOnce() -> ConfigData + Send>>;
 
 /// Names something that is read on demand.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) enum DetailKey {
     ConfigMap(Key),
     Secret(Key),

@@ -5,7 +5,7 @@ use serde_json::Value;
 use super::compare::last_key;
 use crate::{
     domain::{
-        ObjectRef,
+        ObjectRef, distinct,
         edit::{EditOp, FieldEdit, FieldPath, PathStep},
         join_truncated,
         json::{items, text},
@@ -134,12 +134,12 @@ pub(in crate::gitops) fn find(
 
 /// Says what follows from the edits, where, and what that causes.
 pub(in crate::gitops) fn notes(all: &[Derived]) -> Vec<String> {
-    let changes = distinct(all.iter().map(|derived| derived.change.clone()));
+    let changes: Vec<String> = distinct(all.iter().map(|derived| derived.change.clone())).collect();
     let note = |change: &String| {
         let objects = |effect: Option<TemplateEffect>| {
             let fields = all.iter().filter(|derived| derived.change == *change);
             let fields = fields.filter(|derived| effect.is_none() || derived.effect == effect);
-            distinct(fields.map(|derived| derived.object.to_string()))
+            distinct(fields.map(|derived| derived.object.to_string())).collect::<Vec<_>>()
         };
         let places = join_truncated(&objects(None), MAX_LISTED);
         let mut sentences = vec![format!("As a result, {change} in {places}.")];
@@ -152,16 +152,6 @@ pub(in crate::gitops) fn notes(all: &[Derived]) -> Vec<String> {
         sentences.join(" ")
     };
     changes.iter().map(note).collect()
-}
-
-fn distinct(texts: impl Iterator<Item = String>) -> Vec<String> {
-    let mut distinct = Vec::new();
-    for text in texts {
-        if !distinct.contains(&text) {
-            distinct.push(text);
-        }
-    }
-    distinct
 }
 
 /// Collects the innermost fields that differ. A list that grows or shrinks counts as one field.

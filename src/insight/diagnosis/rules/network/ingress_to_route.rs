@@ -23,7 +23,7 @@ const EVENT_REASONS: [&str; 2] = [
 const MAX_NAMED: usize = 3;
 
 /// Why a path gets no Route.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 enum Obstacle<'a> {
     OnlyDefaultBackend,
     NoHost,
