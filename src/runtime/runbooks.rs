@@ -14,9 +14,7 @@ use futures::{
 use super::{context::Ctx, exit::Exit, file_error::FileError, print::complain};
 use crate::{
     domain::CompactSort,
-    insight::diagnosis::{
-        ParsedRunbook, RunbookError, Runbooks, bundled_runbooks, parse_with_edits,
-    },
+    insight::diagnosis::{Runbook, RunbookError, Runbooks, bundled_runbooks, parse_runbooks},
 };
 
 /// An error in loading the user's runbooks.
@@ -35,18 +33,17 @@ pub(crate) enum LoadError {
 /// # Errors
 /// [`LoadError`] with file, line and what was expected.
 pub(crate) fn load(folder: &Path) -> Result<Runbooks, LoadError> {
-    Ok(Runbooks::with_own(
-        bundled_runbooks()?,
-        load_user_runbooks(folder)?,
-    ))
+    let mut all = bundled_runbooks()?;
+    all.extend(load_user_runbooks(folder)?);
+    Ok(Runbooks::new(all))
 }
 
 /// Loads the user's runbooks.
-fn load_user_runbooks(folder: &Path) -> Result<Vec<ParsedRunbook>, LoadError> {
+fn load_user_runbooks(folder: &Path) -> Result<Vec<Runbook>, LoadError> {
     let mut all = Vec::new();
     for file in files(folder) {
         let text = crate::text_file::read(&file).map_err(|err| FileError::new(&file, err))?;
-        all.extend(parse_with_edits(&file.display().to_string(), &text)?);
+        all.extend(parse_runbooks(&file.display().to_string(), &text)?);
     }
     Ok(all)
 }
@@ -63,11 +60,12 @@ pub(crate) type LazyRunbooks = Shared<BoxFuture<'static, Arc<Runbooks>>>;
 pub(crate) fn load_lazily(ctx: &Ctx) -> Result<LazyRunbooks, Exit> {
     let own = load_user_runbooks(&ctx.paths.runbooks()).map_err(print_error)?;
     let read = move || {
-        let bundled = bundled_runbooks().unwrap_or_else(|err| {
+        let mut all = bundled_runbooks().unwrap_or_else(|err| {
             tracing::error!("{err}");
             Vec::new()
         });
-        Arc::new(Runbooks::with_own(bundled, own))
+        all.extend(own);
+        Arc::new(Runbooks::new(all))
     };
     let reading = async move { tokio::task::spawn_blocking(read).await.unwrap_or_default() };
     Ok(reading.boxed().shared())

@@ -64,14 +64,11 @@ pub(crate) use reads::{
 pub(crate) use review::{Grounds, Review};
 pub(crate) use rules::openshift::{cluster_version::is_shipped, olm::same_unpack};
 pub use rules::scheduling::message::unplaced;
+pub(crate) use runbook::edit::DeclaredEdit;
 pub use runbook::load::{RunbookError, bundled_runbooks, parse_runbooks};
 pub use runbook::{
     Hit, LOG_TOPICS, Pattern, Runbook, Runbooks,
     template::{Facts, fill, fill_title},
-};
-pub(crate) use runbook::{
-    edit::DeclaredEdit,
-    load::{ParsedRunbook, parse_with_edits},
 };
 pub use runbook::{lazy_regex::LazyRegex, topics::Topics};
 pub(crate) use spec::addresses;

@@ -160,7 +160,7 @@ pub fn bundled_runbooks() -> Result<Vec<Runbook>, RunbookError> {
     let (mut all, mut topics, mut from) = (Vec::new(), BTreeMap::new(), 0);
     for to in starts.chain([BUNDLED.len()]) {
         let text = &BUNDLED[std::mem::replace(&mut from, to)..to];
-        all.extend(without_edits(parse(BUNDLED_FILE, text, true, &mut topics)?));
+        all.extend(parse(BUNDLED_FILE, text, true, &mut topics)?);
     }
     Ok(all)
 }
@@ -170,22 +170,7 @@ pub fn bundled_runbooks() -> Result<Vec<Runbook>, RunbookError> {
 /// # Errors
 /// Returns a [`RunbookError`] with the line and what was expected there.
 pub fn parse_runbooks(file: &str, text: &str) -> Result<Vec<Runbook>, RunbookError> {
-    parse_with_edits(file, text).map(without_edits)
-}
-
-/// A runbook and the edits that it declares.
-pub(crate) struct ParsedRunbook {
-    pub runbook: Runbook,
-    pub edits: Vec<DeclaredEdit>,
-}
-
-/// Like [`parse_runbooks`], but keeps the edits.
-pub(crate) fn parse_with_edits(file: &str, text: &str) -> Result<Vec<ParsedRunbook>, RunbookError> {
     parse(file, text, false, &mut BTreeMap::new())
-}
-
-fn without_edits(all: Vec<ParsedRunbook>) -> Vec<Runbook> {
-    all.into_iter().map(|parsed| parsed.runbook).collect()
 }
 
 fn parse(
@@ -193,7 +178,7 @@ fn parse(
     text: &str,
     is_bundled: bool,
     topics: &mut BTreeMap<String, Topics>,
-) -> Result<Vec<ParsedRunbook>, RunbookError> {
+) -> Result<Vec<Runbook>, RunbookError> {
     let mut reader = Reader {
         file,
         text,
@@ -207,7 +192,7 @@ fn parse(
     })?;
     let mut seen_ids: BTreeMap<String, usize> = BTreeMap::new();
     let mut out = Vec::with_capacity(parsed.runbook.len());
-    for mut entry in parsed.runbook {
+    for entry in parsed.runbook {
         let (id, offset) = (entry.id.get_ref(), entry.id.span().start);
         if let Some(before) = seen_ids.insert(id.clone(), offset) {
             let line = reader.line(before);
@@ -215,10 +200,7 @@ fn parse(
                 format!("`id`: `{id}` is already defined on line {line}: expected a unique id");
             return Err(reader.error_at(offset, message));
         }
-        let edits = entry.edit.drain(..).map(|edit| reader.edit(edit));
-        let edits = edits.collect::<Result<_, _>>()?;
-        let runbook = reader.runbook(entry)?;
-        out.push(ParsedRunbook { runbook, edits });
+        out.push(reader.runbook(entry)?);
     }
     Ok(out)
 }
@@ -398,16 +380,17 @@ impl Reader<'_> {
         shared: &Premise,
     ) -> Result<Pattern, RunbookError> {
         let not = entry.not.as_ref();
-        let mut on = self.topics(&entry.on)?;
+        let on = self.topics(&entry.on)?;
         let mut premise = self.premise(&entry.when, &entry.unless)?;
         premise.when.extend_from_slice(&shared.when);
         premise.unless.extend_from_slice(&shared.unless);
-        on.confirm = Confirmation {
+        let confirm = Confirmation {
             premise,
             conditions: self.confirming(entry.confirm.as_ref().unwrap_or(confirm))?,
         };
         Ok(Pattern {
             on,
+            confirm,
             text: self.regex(&entry.text, "text")?,
             not: not.map(|not| self.regex(not, "not")).transpose()?,
             exit: entry.exit,
@@ -423,6 +406,8 @@ impl Reader<'_> {
     }
 
     fn runbook(&mut self, entry: Entry) -> Result<Runbook, RunbookError> {
+        let edits = entry.edit.into_iter().map(|edit| self.edit(edit));
+        let edits = edits.collect::<Result<_, _>>()?;
         if entry.title.get_ref().trim().is_empty() {
             let offset = entry.title.span().start;
             return Err(self.error_at(offset, "`title`: expected a line of text".into()));
@@ -457,6 +442,7 @@ impl Reader<'_> {
             glass: self.steps(entry.glass)?,
             verify: entry.verify,
             patterns,
+            edits,
             seen: entry.seen,
             source: entry.source,
             file: self.file.into(),

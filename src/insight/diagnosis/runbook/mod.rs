@@ -20,7 +20,6 @@ use crate::{
 };
 use confirm::Confirmation;
 use edit::DeclaredEdit;
-use load::ParsedRunbook;
 use prefilter::Prefilter;
 use statement::Statement;
 use template::Facts;
@@ -57,6 +56,8 @@ pub struct Runbook {
     pub verify: Vec<String>,
     /// Patterns that identify the cause.
     pub patterns: Vec<Pattern>,
+    /// The edits that fix the cause.
+    pub(crate) edits: Vec<DeclaredEdit>,
     /// Previous occurrences.
     pub seen: Vec<String>,
     /// The source of this knowledge.
@@ -78,6 +79,8 @@ pub struct Pattern {
     pub exit: Vec<i32>,
     /// Confidence of a match of this pattern; the runbook's unless overridden.
     pub confidence: f64,
+    /// Conditions that the objects must meet for a match to be confirmed.
+    pub(crate) confirm: Confirmation,
 }
 
 /// Topics of log lines, by the type of program that wrote the log.
@@ -93,8 +96,6 @@ pub struct Runbooks {
     /// Whether each pattern applies to log lines.
     applies_to_logs: Vec<bool>,
     prefilter: Prefilter,
-    /// The edits that runbooks declare, by id.
-    edits: BTreeMap<Text, Vec<DeclaredEdit>>,
 }
 
 /// A pattern that matches a signal.
@@ -137,22 +138,9 @@ impl Runbooks {
         out
     }
 
-    /// Builds the set from the bundled runbooks and the user's own, which may declare edits.
-    pub(crate) fn with_own(mut all: Vec<Runbook>, own: Vec<ParsedRunbook>) -> Self {
-        let mut edits = BTreeMap::new();
-        for parsed in own {
-            edits.insert(parsed.runbook.id.clone(), parsed.edits);
-            all.push(parsed.runbook);
-        }
-        Self {
-            edits,
-            ..Self::new(all)
-        }
-    }
-
     /// Returns the edits that the runbook with this id declares.
     pub(crate) fn edits(&self, id: &str) -> &[DeclaredEdit] {
-        self.edits.get(id).map_or(&[], Vec::as_slice)
+        self.get(id).map_or(&[], |runbook| &runbook.edits)
     }
 
     /// Does the work that the first match would otherwise begin with.
@@ -200,7 +188,7 @@ impl Runbooks {
             .filter_map(move |nth| {
                 Some((
                     self.hit(nth, topic, text, exit)?,
-                    &self.pattern(nth).on.confirm,
+                    &self.pattern(nth).confirm,
                 ))
             })
     }

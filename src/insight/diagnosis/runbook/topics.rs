@@ -4,19 +4,9 @@ use std::sync::Arc;
 
 use regex_automata::{meta, util::syntax};
 
-use crate::insight::diagnosis::runbook::confirm::Confirmation;
-
-/// The scope of a pattern: the signal topics that it applies to, and the conditions on their
-/// objects.
+/// The signal topics that a pattern applies to.
 #[derive(Clone, Debug)]
-pub struct Topics {
-    topics: Matcher,
-    /// Conditions that the objects must meet for a match to be confirmed.
-    pub(crate) confirm: Confirmation,
-}
-
-#[derive(Clone, Debug)]
-enum Matcher {
+pub enum Topics {
     /// Whole topics and prefixes that end in `.*`, separated by `|`.
     Names(Arc<str>),
     Regex(Arc<meta::Regex>),
@@ -32,26 +22,22 @@ impl Topics {
             let mut letters = name.strip_suffix(".*").unwrap_or(name).chars();
             letters.all(|c| c.is_ascii_alphanumeric() || ":-_".contains(c))
         };
-        let topics = if expression.split('|').all(is_plain) {
-            Matcher::Names(expression.into())
+        Ok(if expression.split('|').all(is_plain) {
+            Self::Names(expression.into())
         } else {
-            Matcher::Regex(Arc::new(compile(expression)?))
-        };
-        Ok(Self {
-            topics,
-            confirm: Confirmation::default(),
+            Self::Regex(Arc::new(compile(expression)?))
         })
     }
 
     /// Whether a topic matches.
     #[must_use]
     pub fn has(&self, topic: &str) -> bool {
-        match &self.topics {
-            Matcher::Names(names) => names.split('|').any(|name| {
+        match self {
+            Self::Names(names) => names.split('|').any(|name| {
                 let prefix = name.strip_suffix(".*");
                 prefix.map_or(name == topic, |prefix| topic.starts_with(prefix))
             }),
-            Matcher::Regex(regex) => regex.is_match(topic),
+            Self::Regex(regex) => regex.is_match(topic),
         }
     }
 }
