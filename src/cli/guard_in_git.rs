@@ -5,7 +5,6 @@ use std::{fmt, time::Duration};
 
 use super::unattended::{self, NotAttempted, authorize};
 use crate::{
-    config::ConfigError,
     domain::{App, AppVia, ObjectRef, Text, short_revision},
     fix::{FixError, Fixer},
     gitops::{Checkout, GitError},
@@ -57,8 +56,6 @@ impl fmt::Display for Placed {
 pub(super) enum NotPlaced {
     #[error("the cluster or the configuration could not be read")]
     Unread,
-    #[error(transparent)]
-    Config(#[from] ConfigError),
     #[error("no Application of this cluster has its source in a known checkout")]
     NoApplication,
     #[error("Application {app}: {source}")]
@@ -137,7 +134,7 @@ impl Site {
         let ctx = ctx.without_backends();
         let rules = ctx.rules().map_err(|_| NotPlaced::Unread)?;
         let snapshot = gather(&ctx).await.map_err(|_| NotPlaced::Unread)?;
-        let fixer = Fixer::new(&ctx, snapshot.reader(), None)?;
+        let fixer = Fixer::new(&ctx, snapshot.reader(), None);
         let gate = fixer.gate(&snapshot.inventory, rules.clone());
         Ok(Self {
             ctx,

@@ -10,7 +10,9 @@ use std::{
 
 use toml_edit::{DocumentMut, Item, RawString, Table, TableLike, Value};
 
-use super::{ConfigError, expand, locate::error_at_offset, parse_all, sections::RepositoryConfig};
+use super::{
+    Config, ConfigError, checkouts::RepositoryConfig, expand, locate::error_at_offset, parse,
+};
 use crate::{
     text::git_url::{same_repository, without_credentials},
     text_file::{self, Mode, Staged},
@@ -145,16 +147,16 @@ impl ConfigEditor {
         self.push("repository", entry);
     }
 
-    /// Replaces the file in one step, unless nothing was changed.
-    pub(crate) fn save(mut self) -> Result<(), EditError> {
+    /// Replaces the file in one step, unless nothing was changed. Returns what the file then says.
+    pub(crate) fn save(mut self) -> Result<Config, EditError> {
         if let Some(path) = self.not_utf8 {
             return Err(EditError::NotUtf8(path));
         }
         move_new_tables_to_end(&mut self.document);
         let text = self.document.to_string();
-        parse_all(&self.path, &text).map_err(EditError::Invalid)?;
+        let config = parse(&self.path, &text).map_err(EditError::Invalid)?;
         if text == self.unchanged {
-            return Ok(());
+            return Ok(config);
         }
         let failed = |source: io::Error| EditError::Write {
             path: self.path.clone(),
@@ -171,7 +173,8 @@ impl ConfigEditor {
         if read_if_present(&target).map_err(failed)? != self.original {
             return Err(EditError::Changed(self.path.clone()));
         }
-        staged.commit().map_err(failed)
+        staged.commit().map_err(failed)?;
+        Ok(config)
     }
 }
 
@@ -293,7 +296,7 @@ mod tests {
         (folder, path)
     }
 
-    fn add(path: &Path, url: &str) -> Result<(), EditError> {
+    fn add(path: &Path, url: &str) -> Result<Config, EditError> {
         let mut editor = ConfigEditor::open(path)?;
         editor.add_repository(url, Path::new("/srv/apps"));
         editor.save()
@@ -350,8 +353,8 @@ mod tests {
             assert_eq!(after_adding(&same), same);
         }
         let inline = after_adding("repository = [{ url = 'a', checkout = 'b' }]\n");
-        let (_, sections) = parse_all(Path::new("t"), &inline).unwrap();
-        assert_eq!(sections.repository[1].url, URL);
+        let config = parse(Path::new("t"), &inline).unwrap();
+        assert_eq!(config.repository[1].url, URL);
     }
 
     #[test]

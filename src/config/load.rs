@@ -2,14 +2,9 @@
 
 use std::path::{Path, PathBuf};
 
-use serde::de::DeserializeOwned;
-use toml::{Spanned, de::DeTable};
+use serde::Deserialize;
 
-use super::{
-    Config, Sections,
-    context_colour::{ContextColours, without_colours},
-    locate::toml_error,
-};
+use super::{Config, locate::toml_error};
 use crate::{text::toml_tree, text_file};
 
 /// An error in loading the configuration.
@@ -39,82 +34,35 @@ pub enum ConfigError {
     },
 }
 
-/// Loads a configuration file. A missing file gives the defaults, unless the user `named` it.
-pub(crate) fn load_all(path: &Path, named: bool) -> Result<(Config, Sections), ConfigError> {
-    match read_text(path) {
-        Err(ConfigError::Read { why, .. })
-            if why.kind() == std::io::ErrorKind::NotFound && !named =>
-        {
-            Ok(Default::default())
-        }
-        text => parse_all(path, &text?),
+/// Reads the text of a configuration file. A missing file counts as empty, unless it `must_exist`.
+pub(crate) fn read_text(path: &Path, must_exist: bool) -> Result<String, ConfigError> {
+    match text_file::read(path) {
+        Err(why) if why.kind() == std::io::ErrorKind::NotFound && !must_exist => Ok(String::new()),
+        text => text.map_err(|why| ConfigError::Read {
+            path: path.into(),
+            why,
+        }),
     }
-}
-
-/// Reads the text of a configuration file.
-pub(crate) fn read_text(path: &Path) -> Result<String, ConfigError> {
-    text_file::read(path).map_err(|why| ConfigError::Read {
-        path: path.into(),
-        why,
-    })
 }
 
 /// Parses and validates the text of a configuration file.
-pub(crate) fn parse_all(path: &Path, text: &str) -> Result<(Config, Sections), ConfigError> {
-    let root = toml_tree::parse(text).map_err(|error| toml_error(path, text, &error, ""))?;
-    let released = without_colours(&root);
-    let mut config: Config =
-        deserialize(path, text, &released, |key| !Sections::NAMES.contains(&key))?;
+pub(crate) fn parse(path: &Path, text: &str) -> Result<Config, ConfigError> {
+    let tree = toml_tree::parse(text).map(toml::de::Deserializer::from);
+    let mut config = tree
+        .and_then(Config::deserialize)
+        .map_err(|error| toml_error(path, text, &error))?;
     for suppression in &mut config.policy.suppress {
         suppression.id.make_ascii_lowercase();
     }
-    let mut sections: Sections =
-        deserialize(path, text, &root, |key| Sections::NAMES.contains(&key))?;
-    let colours: ContextColours = deserialize(path, text, &root, |key| key == "context")?;
-    sections.context_colours = colours.context;
-    let checked = config.validate().and_then(|()| sections.validate());
-    let checked = checked.and_then(|()| sections.progress.validate(&config.journal));
-    checked.map_err(|invalid| invalid.in_file(path, text))?;
-    Ok((config, sections))
-}
-
-/// Deserializes the top-level keys that `is_wanted` selects.
-pub(super) fn deserialize_keys<T: DeserializeOwned>(
-    root: &Spanned<DeTable<'_>>,
-    is_wanted: impl Fn(&str) -> bool,
-) -> Result<T, toml::de::Error> {
-    let entries = root.get_ref().clone().into_iter();
-    let table: DeTable<'_> = entries
-        .filter(|(key, _)| is_wanted(key.get_ref()))
-        .collect();
-    let deserializer = toml::de::Deserializer::from(Spanned::new(root.span(), table));
-    T::deserialize(deserializer)
-}
-
-/// Like [`deserialize_keys`], with the place of an error.
-fn deserialize<T: DeserializeOwned>(
-    path: &Path,
-    text: &str,
-    root: &Spanned<DeTable<'_>>,
-    is_wanted: impl Fn(&str) -> bool,
-) -> Result<T, ConfigError> {
-    deserialize_keys(root, is_wanted).map_err(|error| {
-        let mut keys = root.get_ref().keys();
-        let is_unknown_section = error.message().starts_with("unknown field")
-            && keys.any(|key| Some(key.span()) == error.span());
-        let further = Sections::NAMES.iter().filter(|_| is_unknown_section);
-        let further: String = further.map(|name| format!(", `{name}`")).collect();
-        toml_error(path, text, &error, &further)
-    })
+    config
+        .validate()
+        .map_err(|invalid| invalid.in_file(path, text))?;
+    Ok(config)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    fn parse(path: &Path, text: &str) -> Result<Config, ConfigError> {
-        parse_all(path, text).map(|(config, _)| config)
-    }
 
     fn parse_error(text: &str) -> String {
         parse(Path::new("config.toml"), text)
@@ -159,10 +107,9 @@ mod tests {
     #[test]
     fn repositories_are_read_and_their_errors_are_located() {
         let entry = "[[repository]]\nurl = \"https://git.example.com/a\"\ncheckout = \"~/a\"\n";
-        let (config, sections) =
-            parse_all(Path::new("t"), &format!("mouse = true\n{entry}")).unwrap();
+        let config = parse(Path::new("t"), &format!("mouse = true\n{entry}")).unwrap();
         assert!(config.mouse);
-        assert_eq!(sections.repository[0].checkout, Path::new("~/a"));
+        assert_eq!(config.repository[0].checkout, Path::new("~/a"));
         for (text, place, expected) in [
             (
                 format!("{entry}branch = 1\n"),
@@ -216,7 +163,7 @@ mod tests {
 
     #[test]
     fn template_mentions_every_option() {
-        let schema = crate::config::file_schema().to_value();
+        let schema = schemars::schema_for!(Config).to_value();
         let mut tables = vec![&schema];
         tables.extend(schema["$defs"].as_object().unwrap().values());
         let names: Vec<&String> = tables

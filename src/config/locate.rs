@@ -83,15 +83,10 @@ impl Invalid {
     }
 }
 
-/// Locates an error of the TOML parser, and appends `suffix` to its message.
-pub(super) fn toml_error(
-    path: &Path,
-    text: &str,
-    error: &toml::de::Error,
-    suffix: &str,
-) -> ConfigError {
+/// Locates an error of the TOML parser.
+pub(super) fn toml_error(path: &Path, text: &str, error: &toml::de::Error) -> ConfigError {
     let at = error.span().map_or(0, |span| span.start);
-    error_at_offset(path, text, at, &(in_toml_terms(error.message()) + suffix))
+    error_at_offset(path, text, at, &in_toml_terms(error.message()))
 }
 
 /// Replaces Rust type names in a serde error with TOML terms, which the user knows.

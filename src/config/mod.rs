@@ -1,9 +1,9 @@
 //! File schema, defaults, profiles, validation with line numbers, secret references.
 
 mod assistant;
+mod checkouts;
 mod commands;
 mod console;
-mod context_colour;
 mod edit;
 mod load;
 mod locate;
@@ -15,7 +15,6 @@ mod profiles;
 mod progress;
 mod schema;
 mod secret;
-mod sections;
 mod ssh;
 mod template;
 mod timeout;
@@ -24,21 +23,19 @@ mod values;
 mod volumes;
 
 pub(crate) use assistant::AssistantConfig;
+pub(crate) use checkouts::PluginRuns;
 pub(crate) use console::KeyPreset;
-pub(crate) use context_colour::ContextColour;
 pub(crate) use edit::{ConfigEditor, EditError};
 pub use load::ConfigError;
-pub(crate) use load::{load_all, parse_all, read_text};
+pub(crate) use load::{parse, read_text};
 pub(crate) use locate::{Field, Invalid};
 pub(crate) use model_choice::ModelChoice;
 pub(crate) use monitoring::MonitoringConfig;
 pub(crate) use paths::chart_cache;
 pub use paths::{Paths, expand};
-pub(crate) use profiles::profile_with_rules;
 pub use profiles::{ProfileError, profile};
 pub use schema::*;
 pub use secret::{SecretError, SecretRef};
-pub(crate) use sections::{PluginRuns, Sections, file_schema};
 pub(crate) use ssh::SshConfig;
 pub use template::TEMPLATE;
 pub(crate) use timeout::TimeLimit;

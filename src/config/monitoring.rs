@@ -86,7 +86,7 @@ impl MonitoringConfig {
 mod tests {
     use std::path::Path;
 
-    use crate::config::parse_all;
+    use crate::config::parse;
 
     #[test]
     fn contradictions_and_unsafe_settings_are_refused_at_their_line() {
@@ -106,7 +106,7 @@ mod tests {
             (url, "token = 'madeup'", "do not put the secret"),
         ] {
             let text = format!("[alertmanager]\n{first}\n{second}\n");
-            let error = parse_all(Path::new("t"), &text).unwrap_err().to_string();
+            let error = parse(Path::new("t"), &text).unwrap_err().to_string();
             assert!(
                 error.starts_with("t:3:") && error.contains(expected),
                 "{error}"

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use toml::de::DeTable;
 
-use super::{Field, Invalid, profiles::COMMAND_RULE};
+use super::{Field, Invalid};
 use crate::domain::{CommandRule, Profile, Quantity, Size, Thresholds};
 
 /// The smallest amount of memory or storage that is not taken for a missing unit.
@@ -135,7 +135,7 @@ pub(super) fn validate(profile: &Profile, file: &DeTable<'_>) -> Result<(), Inva
 /// Returns the first invalid value of the rules for typed commands as an error.
 pub(super) fn validate_rules(rules: &[CommandRule]) -> Result<(), Invalid> {
     for (at, rule) in rules.iter().enumerate() {
-        let entry = Field::top(COMMAND_RULE).at(at);
+        let entry = Field::top("command-rule").at(at);
         if rule.commands.is_empty() && rule.hosts.is_empty() {
             return Err(entry.invalid("this rule covers nothing: expected `commands` or `hosts`"));
         }

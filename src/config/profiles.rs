@@ -4,12 +4,8 @@ use std::path::{Path, PathBuf};
 
 use serde::Deserialize;
 
-use super::{ConfigError, load::deserialize_keys, locate::toml_error, profile_values};
-use crate::{
-    domain::{CommandRule, Profile},
-    text::toml_tree,
-    text_file,
-};
+use super::{ConfigError, locate::toml_error, profile_values};
+use crate::{domain::Profile, text::toml_tree, text_file};
 
 const NEUTRAL: &str = include_str!("../../assets/profiles/neutral.toml");
 
@@ -20,17 +16,6 @@ const BUNDLED_PROFILES: [(&str, &str); 2] = [
         include_str!("../../assets/profiles/seed-lab.toml"),
     ),
 ];
-
-/// The key of the rules for typed commands, for which the released [`Profile`] has no field.
-pub(super) const COMMAND_RULE: &str = "command-rule";
-
-/// The part of a profile's file outside [`Profile`].
-#[derive(Deserialize)]
-#[serde(rename_all = "kebab-case")]
-struct Further {
-    #[serde(default)]
-    command_rule: Vec<CommandRule>,
-}
 
 /// An error in loading a profile.
 #[derive(Debug, thiserror::Error)]
@@ -61,11 +46,6 @@ pub enum ProfileError {
 /// # Errors
 /// When there is no such profile, or its file is unreadable or invalid.
 pub fn profile(name: &str) -> Result<Profile, ProfileError> {
-    profile_with_rules(name).map(|(profile, _)| profile)
-}
-
-/// Like [`profile`], and also returns its rules for typed commands.
-pub(crate) fn profile_with_rules(name: &str) -> Result<(Profile, Vec<CommandRule>), ProfileError> {
     let path = super::expand(Path::new(name));
     // in another letter case, the name may be that of the user's own file
     let is_named =
@@ -86,16 +66,11 @@ pub(crate) fn profile_with_rules(name: &str) -> Result<(Profile, Vec<CommandRule
     parse(&path, &text, Some(&profile("neutral")?))
 }
 
-fn parse(
-    path: &Path,
-    text: &str,
-    base: Option<&Profile>,
-) -> Result<(Profile, Vec<CommandRule>), ProfileError> {
-    let from_toml = |error: toml::de::Error| located(toml_error(path, text, &error, ""));
+fn parse(path: &Path, text: &str, base: Option<&Profile>) -> Result<Profile, ProfileError> {
+    let from_toml = |error: toml::de::Error| located(toml_error(path, text, &error));
     let root = toml_tree::parse(text).map_err(from_toml)?;
-    let mut profile: Profile =
-        deserialize_keys(&root, |key| key != COMMAND_RULE).map_err(from_toml)?;
-    let further: Further = deserialize_keys(&root, |key| key == COMMAND_RULE).map_err(from_toml)?;
+    let mut profile =
+        Profile::deserialize(toml::de::Deserializer::from(root.clone())).map_err(from_toml)?;
     profile.approved.make_ascii_lowercase();
     for rule in &mut profile.policy.off {
         rule.make_ascii_lowercase();
@@ -104,9 +79,9 @@ fn parse(
         profile_values::inherit(&mut profile, root.get_ref(), base);
     }
     profile_values::validate(&profile, root.get_ref())
-        .and_then(|()| profile_values::validate_rules(&further.command_rule))
+        .and_then(|()| profile_values::validate_rules(&profile.command_rules))
         .map_err(|invalid| located(invalid.in_file(path, text)))?;
-    Ok((profile, further.command_rule))
+    Ok(profile)
 }
 
 /// Converts an error that has its place in the file.
@@ -139,7 +114,6 @@ mod tests {
             text,
             Some(&profile("neutral").unwrap()),
         )
-        .map(|(profile, _)| profile)
     }
 
     #[test]

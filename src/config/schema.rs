@@ -3,13 +3,23 @@
 
 use std::{collections::BTreeMap, path::PathBuf, time::Duration};
 
+use ratatui::style::Color;
 use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize, de::Error};
 
-use super::{Day, HttpUrl, Seconds, SecretRef};
+use super::{
+    AssistantConfig, Day, HttpUrl, Invalid, MonitoringConfig, Seconds, SecretRef, SshConfig,
+    TimeLimit,
+    checkouts::{PluginConfig, RepositoryConfig},
+    commands::{self, CommandConfig},
+    console::ConsoleConfig,
+    progress::ProgressConfig,
+    volumes::VolumesConfig,
+};
+use crate::domain::user_command::UserCommand;
 
 /// The configuration.
-#[derive(Clone, Debug, PartialEq, Deserialize, Serialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
 pub struct Config {
     /// The facts about your site that no API reports, such as thresholds and named sizes: `neutral`,
@@ -28,6 +38,7 @@ pub struct Config {
     pub kube: KubeConfig,
     /// Settings for a kubeconfig context, and for the others with its server and user, such as those
     /// that `oc project` adds.
+    #[schemars(extend("default" = []))]
     pub context: Vec<ContextConfig>,
     /// An Argo CD instance. It needs exactly one login: `token`, `username` with `password`, or
     /// `cli-config`.
@@ -49,6 +60,33 @@ pub struct Config {
     /// Exceptions for `redbutton policy`. The thresholds of its rules, and those that are off, are in the
     /// profile.
     pub policy: PolicyConfig,
+    /// The local checkout of a Git repository that Argo CD deploys from. Fixes are written to it.
+    pub(crate) repository: Vec<RepositoryConfig>,
+    /// A config management plugin of Argo CD that only runs a known tool and fills in secrets. Plugins
+    /// are never run; declaring the tool lets its sources get fixes.
+    pub(crate) plugin: Vec<PluginConfig>,
+    /// Prometheus or Thanos Querier, for the history of usage.
+    pub(crate) prometheus: Option<MonitoringConfig>,
+    /// Alertmanager, for alerts and silences.
+    pub(crate) alertmanager: Option<MonitoringConfig>,
+    /// A command of your own, which a key runs for the selected object. It is confirmed like a command
+    /// typed in the console.
+    pub(crate) command: Vec<CommandConfig>,
+    /// The language model for `diagnose --ask` and the console: either `command`, or `url` and `model`.
+    pub(crate) assistant: Option<AssistantConfig>,
+    /// The first view and the key preset.
+    pub(crate) console: ConsoleConfig,
+    /// Entries in PROGRESS.md.
+    pub(crate) progress: ProgressConfig,
+    /// Shells in Proxmox VE guests. `~/.ssh/config` applies too.
+    pub(crate) ssh: SshConfig,
+    /// What is read of the hosts of every Proxmox VE.
+    pub(crate) proxmox_hosts: ProxmoxHostsConfig,
+    /// The volumes that `redbutton volumes keep` leaves alone. In a pattern, `*` matches any text.
+    pub(crate) volumes: VolumesConfig,
+    /// The time that a server has for one request: seconds, a duration such as `1m30s`, or 0 for no
+    /// limit. Defaults to `60s`. `--request-timeout` wins over it.
+    pub(crate) request_timeout: Option<TimeLimit>,
 }
 
 impl Default for Config {
@@ -68,7 +106,43 @@ impl Default for Config {
             journal: JournalConfig::default(),
             keys: BTreeMap::new(),
             policy: PolicyConfig::default(),
+            repository: Vec::new(),
+            plugin: Vec::new(),
+            prometheus: None,
+            alertmanager: None,
+            command: Vec::new(),
+            assistant: None,
+            console: ConsoleConfig::default(),
+            progress: ProgressConfig::default(),
+            ssh: SshConfig::default(),
+            proxmox_hosts: ProxmoxHostsConfig::default(),
+            volumes: VolumesConfig::default(),
+            request_timeout: None,
         }
+    }
+}
+
+impl Config {
+    /// Returns `[prometheus]` and `[alertmanager]` with their names, as far as the file has them.
+    pub(crate) fn monitoring(&self) -> impl Iterator<Item = (&'static str, &MonitoringConfig)> {
+        let both = [
+            ("prometheus", &self.prometheus),
+            ("alertmanager", &self.alertmanager),
+        ];
+        both.into_iter()
+            .filter_map(|(name, section)| Some((name, section.as_ref()?)))
+    }
+
+    /// Returns the user's own commands.
+    pub(crate) fn commands(&self) -> Result<Vec<UserCommand>, Invalid> {
+        commands::parse(&self.command)
+    }
+
+    /// Takes the checkouts and the model from a file that the console has saved. All other settings stay
+    /// as they were at the start.
+    pub(crate) fn adopt_saved(&mut self, saved: &Self) {
+        self.repository.clone_from(&saved.repository);
+        self.assistant.clone_from(&saved.assistant);
     }
 }
 
@@ -85,7 +159,7 @@ pub struct KubeConfig {
 }
 
 /// Settings for one context of the kubeconfig.
-#[derive(Clone, Debug, PartialEq, Deserialize, Serialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub struct ContextConfig {
     /// Context name in the kubeconfig.
@@ -96,6 +170,20 @@ pub struct ContextConfig {
     /// Profile for this context only.
     #[serde(default)]
     pub profile: Option<String>,
+    /// Marks the context's name in the console's header and dialogs: `#rrggbb`, a name such as `red`, or
+    /// a number up to 255, in quotes.
+    #[serde(default, alias = "color", deserialize_with = "colour")]
+    #[schemars(with = "Option<String>")]
+    pub colour: Option<Color>,
+}
+
+fn colour<'de, D: Deserializer<'de>>(from: D) -> Result<Option<Color>, D::Error> {
+    let text = String::deserialize(from)?;
+    text.parse().map(Some).map_err(|_| {
+        D::Error::custom(format!(
+            "invalid colour `{text}`: expected #rrggbb, a name such as red, or a number up to 255"
+        ))
+    })
 }
 
 /// An Argo CD instance.
@@ -155,6 +243,14 @@ pub struct ProxmoxConfig {
     /// SHA-256 fingerprint of the server's certificate, to trust that one certificate.
     #[serde(default)]
     pub fingerprint: Option<String>,
+}
+
+/// What is read of the hosts of every Proxmox VE.
+#[derive(Clone, Debug, Default, PartialEq, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
+pub(crate) struct ProxmoxHostsConfig {
+    /// Do not read the SMART status of disks, which may wake one that sleeps.
+    pub no_smart: bool,
 }
 
 /// An endpoint to probe.

@@ -95,7 +95,7 @@ impl SshConfig {
 mod tests {
     use std::path::Path;
 
-    use crate::config::parse_all;
+    use crate::config::parse;
 
     #[test]
     fn an_unusable_value_is_refused_at_its_line() {
@@ -107,7 +107,7 @@ mod tests {
             ("guests = { 215 = 'me@' }", "USER@HOST"),
         ] {
             let text = format!("[ssh]\n{line}\n");
-            let error = parse_all(Path::new("t"), &text).unwrap_err().to_string();
+            let error = parse(Path::new("t"), &text).unwrap_err().to_string();
             assert!(
                 error.starts_with("t:2:") && error.contains(expected),
                 "{error}"

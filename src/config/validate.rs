@@ -1,6 +1,6 @@
 //! Checks the values of the configuration that their types do not constrain.
 
-use super::{ArgoConfig, Config, Field, Invalid, ProxmoxConfig};
+use super::{ArgoConfig, Config, Field, Invalid, ProxmoxConfig, checkouts};
 
 impl Config {
     /// Returns the first invalid value as an error.
@@ -32,7 +32,19 @@ impl Config {
                 "a suppression needs a reason, so that later readers know why it exists",
             ));
         }
-        Ok(())
+        for (name, section) in self.monitoring() {
+            section.validate(&Field::top(name))?;
+        }
+        self.commands()?;
+        self.console.validate(&Field::top("console"))?;
+        self.ssh.validate(&Field::top("ssh"))?;
+        self.volumes.validate(&Field::top("volumes"))?;
+        if let Some(assistant) = &self.assistant {
+            assistant.validate(&Field::top("assistant"))?;
+        }
+        checkouts::validate_plugins(&self.plugin)?;
+        checkouts::validate_repositories(&self.repository)?;
+        self.progress.validate(&self.journal)
     }
 }
 

@@ -9,10 +9,10 @@ use std::{
     },
 };
 
-use tokio::sync::{Notify, oneshot};
+use tokio::sync::{Notify, oneshot, watch};
 
 use crate::{
-    config::{EditError, ModelChoice},
+    config::{Config, EditError, ModelChoice},
     domain::ObjectRef,
     insight::{draft::Lesson, suggestion::Suggestion},
     runtime::{context::Ctx, runbooks::LazyRunbooks, snapshot::Snapshot},
@@ -89,6 +89,8 @@ impl Questions {
 pub(super) struct QuestionWorker {
     pub id: u64,
     pub ctx: Ctx,
+    /// Gets the configuration after a model was saved in it.
+    pub saved: watch::Sender<Config>,
     pub runbooks: LazyRunbooks,
     pub ui: EventSender,
 }
@@ -167,10 +169,13 @@ impl QuestionWorker {
         };
         self.reply(AssistantReply::NotConfigured(ways)).await;
         signals.chosen.notified().await;
+        let mut ctx = self.ctx.clone();
         if let Some(choice) = choices.get(signals.choice.load(Ordering::Acquire)) {
-            setup::save(&self.ctx, choice)?;
+            let saved = setup::save(&ctx, choice)?;
+            ctx.config.adopt_saved(&saved);
+            self.saved.send_replace(saved);
         }
-        Ok(Assistant::configured(&self.ctx)?)
+        Ok(Assistant::configured(&ctx)?)
     }
 
     const fn wrap(&self, reply: AssistantReply) -> Event {

@@ -2,14 +2,14 @@
 
 use std::sync::Arc;
 
-use tokio::sync::Mutex;
+use tokio::sync::{Mutex, watch};
 
 use super::{
     editor::{self, EditorError},
     scan::Scanner,
 };
 use crate::{
-    config::ConfigError,
+    config::Config,
     domain::{LogBook, Time, edit::Proposal},
     fix::{FixError, FixSubject, Fixer, can_store_checkout, store_checkout},
     insight::diagnosis::{Conclusion, DiagnosisInput},
@@ -30,8 +30,6 @@ use crate::{
 #[derive(Debug, thiserror::Error)]
 enum JobError {
     #[error(transparent)]
-    Config(#[from] ConfigError),
-    #[error(transparent)]
     Fix(#[from] FixError),
     #[error(transparent)]
     Editor(#[from] EditorError),
@@ -44,6 +42,8 @@ enum JobError {
 /// What the jobs need of the current context.
 pub(super) struct FixWorker {
     pub ctx: Ctx,
+    /// Gets the configuration after a checkout was stored in it.
+    pub saved: watch::Sender<Config>,
     pub scanner: Arc<Mutex<Scanner>>,
     pub reader: Option<KubeReader>,
     pub runbooks: LazyRunbooks,
@@ -52,7 +52,7 @@ pub(super) struct FixWorker {
 
 impl FixWorker {
     /// Runs a job and replies with its result.
-    pub(super) async fn serve(self, FixRequest { id, job }: FixRequest) {
+    pub(super) async fn serve(mut self, FixRequest { id, job }: FixRequest) {
         let result = self.run(job).await.map_err(|err| err.to_string());
         self.reply(Event::Fix(FixReply { id, result })).await;
     }
@@ -104,11 +104,11 @@ impl FixWorker {
         Some(FixSubject::Cause(Box::new(full), index))
     }
 
-    fn fixer(&self) -> Result<Fixer, ConfigError> {
+    fn fixer(&self) -> Fixer {
         Fixer::new(&self.ctx, self.reader.clone(), None)
     }
 
-    async fn run(&self, job: FixJob) -> Result<FixResult, JobError> {
+    async fn run(&mut self, job: FixJob) -> Result<FixResult, JobError> {
         let prepared = match job {
             FixJob::Propose(inventory, problem, now) => {
                 return self.first_patch(&inventory, problem, now).await;
@@ -116,34 +116,39 @@ impl FixWorker {
             FixJob::Locate(inventory, diagnosis, index, now) => {
                 let subject = FixSubject::Cause(diagnosis, index);
                 let is_found = self
-                    .has_file(&self.fixer()?, &inventory, &subject, now)
+                    .has_file(&self.fixer(), &inventory, &subject, now)
                     .await;
                 return Ok(FixResult::Located(is_found));
             }
             FixJob::Prepare(inventory, proposal) => {
-                return self.prepare(&self.fixer()?, &inventory, *proposal).await;
+                return self.prepare(&self.fixer(), &inventory, *proposal).await;
             }
             FixJob::Fetch(inventory, proposal) => {
                 return self
-                    .prepare(&self.fixer()?.fetching(true), &inventory, *proposal)
+                    .prepare(&self.fixer().fetching(true), &inventory, *proposal)
                     .await;
             }
             FixJob::StoreCheckout(inventory, mut question) => {
                 let stored = store_checkout(&self.ctx, &question.repository, &question.answer);
-                if let Err(err) = stored.await {
-                    question.rejection = Some(err.to_string());
-                    return Ok(FixResult::LacksCheckout(question));
-                }
+                let saved = match stored.await {
+                    Ok(saved) => saved,
+                    Err(err) => {
+                        question.rejection = Some(err.to_string());
+                        return Ok(FixResult::LacksCheckout(question));
+                    }
+                };
+                self.ctx.config.adopt_saved(&saved);
+                self.saved.send_replace(saved);
                 return self
-                    .prepare(&self.fixer()?, &inventory, question.proposal)
+                    .prepare(&self.fixer(), &inventory, question.proposal)
                     .await;
             }
             FixJob::Edit(inventory, fix) => match self.edit((*fix).clone()).await? {
                 same if same == *fix => same,
-                edited => self.fixer()?.check_edited(&inventory, edited).await,
+                edited => self.fixer().check_edited(&inventory, edited).await,
             },
             FixJob::Plan(gate, change, fix, inventory, now) => {
-                let cluster = self.fixer()?.checker(&inventory).into_cluster(now);
+                let cluster = self.fixer().checker(&inventory).into_cluster(now);
                 let plan = gate.plan(change, &fix, &cluster).await?;
                 return Ok(FixResult::Planned(Box::new(plan)));
             }
@@ -163,7 +168,7 @@ impl FixWorker {
         problem: Problem,
         now: Time,
     ) -> Result<FixResult, JobError> {
-        let fixer = self.fixer()?;
+        let fixer = self.fixer();
         let subject = match problem {
             Problem::Cause(brief, index) if brief.is_brief => self
                 .described(inventory, &brief, index, now)

@@ -30,7 +30,6 @@ use clap::Args;
 use jiff::tz::TimeZone;
 
 use crate::{
-    config::Sections,
     domain::{LogBook, Time},
     gitops::CacheMode,
     runtime::{
@@ -73,21 +72,14 @@ pub(crate) async fn run(
     ctx: &Ctx,
     secrets: &SecretAccess,
 ) -> Exit {
-    let sections = match ctx.sections() {
-        Ok(sections) => sections,
-        Err(err) => {
-            complain!("redbutton: {err}");
-            return Exit::Config;
-        }
-    };
-    let (Appearance { theme, theme_pair }, keys) = match load_appearance(args, ctx, &sections) {
+    let (Appearance { theme, theme_pair }, keys) = match load_appearance(args, ctx) {
         Ok(appearance) => appearance,
         Err(err) => {
             complain!("redbutton: {}: {err}", ctx.config_file.display());
             return Exit::Config;
         }
     };
-    let keys = match keymap::load_commands(keys, ctx, &sections) {
+    let keys = match keymap::load_commands(keys, ctx) {
         Ok(keys) => keys,
         Err(err) => {
             complain!("redbutton: {err}");
@@ -104,8 +96,8 @@ pub(crate) async fn run(
         Err(exit) => return exit,
     };
     let mut app = app.with_zone(TimeZone::try_system().unwrap_or(TimeZone::UTC));
-    app.has_assistant = sections.assistant.is_some();
-    app.announces = app.is_live() && sections.console.notify.unwrap_or(true);
+    app.has_assistant = ctx.config.assistant.is_some();
+    app.announces = app.is_live() && ctx.config.console.notify.unwrap_or(true);
     // the first login has the terminal before the console takes it
     session.wait_for_plugin().await;
     if let Some(view) = view
@@ -114,7 +106,7 @@ pub(crate) async fn run(
         return exit;
     }
     let named = view.map(|view| view.name.as_str());
-    let first_view = named.or(sections.console.first_view.as_deref());
+    let first_view = named.or(ctx.config.console.first_view.as_deref());
     let (mut app, writer) = views::restore(app, args, first_view, ctx, session.context());
     app.enable_type_ahead();
     login::lend_terminal(ctx.logins(), ui.clone());
@@ -176,11 +168,7 @@ enum AppearanceError {
     Keys(#[from] KeyError),
 }
 
-fn load_appearance(
-    args: &ConsoleArgs,
-    ctx: &Ctx,
-    sections: &Sections,
-) -> Result<(Appearance, Keymap), AppearanceError> {
+fn load_appearance(args: &ConsoleArgs, ctx: &Ctx) -> Result<(Appearance, Keymap), AppearanceError> {
     let variable = |name: &str| std::env::var(name).ok().filter(|value| !value.is_empty());
     let name = args.theme.as_deref().unwrap_or(&ctx.config.theme);
     let terminal = variable("TERM");
@@ -190,7 +178,7 @@ fn load_appearance(
     };
     let named = |background: Background| Theme::named(name, &ctx.paths.themes(), background);
     let theme = named(background)?;
-    let keys = keymap::bind_actions(&ctx.config, sections)?;
+    let keys = keymap::bind_actions(&ctx.config)?;
     if variable("NO_COLOR").is_some() {
         let theme = theme.without_colours();
         let theme_pair = None;
@@ -247,7 +235,7 @@ fn open(
                 .with_glass(glass(ctx, context), ctx.config.glass.minutes)
                 .with_contexts(kube::contexts(&kube_settings(ctx)).unwrap_or_default())
                 .with_rules(rules, ctx.config.journal.progress.is_some())
-                .with_automatic_notes(ctx.appends_progress())
+                .with_automatic_notes(ctx.config.progress.auto_append)
                 .with_registry(approvals::registry(ctx)?);
             Ok((app, clock, session))
         }

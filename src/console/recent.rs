@@ -41,7 +41,7 @@ pub(super) async fn store_incidents(
 
 pub(super) async fn read_subjects(ctx: Ctx, commits: Vec<Text>, ui: EventSender) {
     let subjects = spawn_blocking(move || {
-        let checkouts = checkouts_of(&ctx, None).unwrap_or_default();
+        let checkouts = checkouts_of(&ctx, None);
         commits
             .into_iter()
             .filter_map(|id| checkouts.subject_of(&id).map(|subject| (id, subject)))

@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 
 use futures::FutureExt;
-use tokio::task::JoinHandle;
+use tokio::{sync::watch, task::JoinHandle};
 
 use super::{
     assistant::{QuestionWorker, Questions},
@@ -19,6 +19,7 @@ use super::{
     writes,
 };
 use crate::{
+    config::Config,
     domain::{ObjectRef, Time},
     inventory::Inventory,
     journal::{Journal, ListedRecord, ProgressLog, ProgressLogError},
@@ -29,8 +30,8 @@ use crate::{
     },
     sources::{config_data::SecretAccess, kube::LogQuery},
     tui::{
-        AssistantRequest, Event, EventSender, InteractiveReply, Job, JobReceiver, LOG_TAIL,
-        LogRequest, LogStart, Stamped,
+        AssistantRequest, Event, EventSender, Job, JobReceiver, LOG_TAIL, LogRequest, LogStart,
+        Stamped,
     },
     workflows::policy::evaluate,
 };
@@ -41,6 +42,8 @@ const SWITCHED: &str = "nothing was done: the console switched to another contex
 /// Runs jobs and holds the state that they need.
 pub(super) struct Worker {
     ctx: Ctx,
+    /// The configuration as a job has last saved it. Later jobs use its checkouts and its model.
+    saved: watch::Sender<Config>,
     /// Sends in the generation of the session.
     ui: EventSender,
     session: Session,
@@ -60,6 +63,7 @@ impl Worker {
     pub(super) fn new(ctx: Ctx, ui: EventSender, session: Session, runbooks: LazyRunbooks) -> Self {
         Self {
             progress_log: writes::open_progress_log(&ctx),
+            saved: watch::Sender::new(ctx.config.clone()),
             ctx,
             ui,
             session,
@@ -83,23 +87,14 @@ impl Worker {
     pub(super) async fn work(mut self, mut jobs: JobReceiver) {
         self.follow_monitoring();
         self.follow_keeping();
-        self.send_command_rules().await;
         self.send_colour().await;
         while let Some(Stamped { generation, item }) = jobs.recv().await {
+            self.ctx.config.adopt_saved(&self.saved.borrow());
             if generation == self.ui.generation() || item.outlives_context() {
                 self.run(item).await;
             } else if let Some(refusal) = item.refuse(SWITCHED) {
                 self.ui.of(generation).send(refusal).await.ok();
             }
-        }
-    }
-
-    /// Tells the UI the profile's rules for typed commands.
-    async fn send_command_rules(&mut self) {
-        let rules = self.ctx.command_rules().clone();
-        if !rules.is_empty() {
-            let reply = Event::Interactive(InteractiveReply::Rules(rules));
-            self.ui.send(reply).await.ok();
         }
     }
 
@@ -210,7 +205,7 @@ impl Worker {
             Job::FindTool(line) => {
                 let event = match subprocess::missing(&line) {
                     Some(reason) => {
-                        let broken = broken_rules(&line, ctx.command_rules());
+                        let broken = broken_rules(&line, &ctx.profile.command_rules);
                         let mut sentences = vec![format!("{reason}; nothing was run")];
                         sentences.extend(broken.iter().map(|rule| rule.describe()));
                         Event::Notice(sentences.join(". "))
@@ -334,6 +329,7 @@ impl Worker {
                 let worker = QuestionWorker {
                     id,
                     ctx: self.ctx.clone(),
+                    saved: self.saved.clone(),
                     runbooks: self.runbooks.clone(),
                     ui: self.ui.clone(),
                 };
@@ -438,7 +434,6 @@ impl Worker {
                 self.ctx = ctx;
                 self.follow_monitoring();
                 self.follow_keeping();
-                self.send_command_rules().await;
                 self.send_colour().await;
             }
             Err(err) => {
@@ -455,6 +450,7 @@ impl Worker {
     fn fixes(&self) -> FixWorker {
         FixWorker {
             ctx: self.ctx.clone(),
+            saved: self.saved.clone(),
             scanner: self.session.scanner.clone(),
             reader: self.session.reader(),
             runbooks: self.runbooks.clone(),

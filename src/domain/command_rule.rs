@@ -1,11 +1,12 @@
 //! The rules that a profile has for typed commands.
 
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 /// A rule that forbids some changes by hand. A command that changes nothing breaks none.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
-pub(crate) struct CommandRule {
+pub struct CommandRule {
+    /// Its name in messages.
     pub name: String,
     /// What it demands.
     pub rule: String,

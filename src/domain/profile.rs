@@ -8,6 +8,8 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use super::CommandRule;
+
 /// Facts about an environment that no API reports.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
@@ -44,6 +46,9 @@ pub struct Profile {
     pub endpoints: Vec<Endpoint>,
     /// Thresholds and switches of the `policy` rules.
     pub policy: PolicyFacts,
+    /// Rules for typed commands.
+    #[serde(rename = "command-rule")]
+    pub command_rules: Vec<CommandRule>,
 }
 
 impl Profile {

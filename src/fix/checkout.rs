@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use tokio::task::{JoinError, spawn_blocking};
 
 use crate::{
-    config::{ConfigEditor, EditError, expand},
+    config::{Config, ConfigEditor, EditError, expand},
     gitops::{Checkout, GitError},
     runtime::context::Ctx,
 };
@@ -36,18 +36,18 @@ pub(crate) fn can_store_checkout(ctx: &Ctx) -> bool {
 }
 
 /// Adds the checkout that contains a typed directory to the configuration file, if one of its
-/// remotes is `repository`.
+/// remotes is `repository`. Returns what the file then says.
 pub(crate) async fn store_checkout(
     ctx: &Ctx,
     repository: &str,
     typed: &str,
-) -> Result<(), StoreError> {
+) -> Result<Config, StoreError> {
     let (file, repository) = (ctx.config_file.clone(), repository.to_owned());
     let typed = typed.to_owned();
     spawn_blocking(move || store(&file, &repository, &directory(&typed))).await?
 }
 
-fn store(config_file: &Path, repository: &str, dir: &Path) -> Result<(), StoreError> {
+fn store(config_file: &Path, repository: &str, dir: &Path) -> Result<Config, StoreError> {
     let checkout = Checkout::open(dir)?;
     if checkout.remote_for(repository)?.is_none() {
         let root = checkout.root().to_owned();

@@ -4,7 +4,6 @@ use tokio::task::{JoinError, spawn_blocking};
 
 use super::{FixError, FixSubject, Fixer};
 use crate::{
-    config::ConfigError,
     domain::{AnsibleSources, Guest, ObjectRef, PlaybookRun, join_truncated},
     gitops::{self, Location, ManifestFile, SourceError, ansible::NoRun},
     insight::fix::NoFix,
@@ -22,8 +21,6 @@ const MAX_IN_LINE: usize = 2;
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum PlaybookError {
     #[error(transparent)]
-    Config(#[from] ConfigError),
-    #[error(transparent)]
     NoRun(#[from] NoRun),
     #[error("{} is not installed (not found in PATH)", ANSIBLE_PLAYBOOK)]
     NotInstalled,
@@ -38,7 +35,7 @@ pub(crate) async fn guest_playbooks(
     guests: Vec<Guest>,
     guest: Guest,
 ) -> Result<Vec<PlaybookRun>, PlaybookError> {
-    let checkouts = Fixer::new(ctx, None, None)?.checkouts;
+    let checkouts = Fixer::new(ctx, None, None).checkouts;
     let runs = spawn_blocking(move || gitops::ansible::runs(&checkouts, &guests, &guest)).await??;
     match is_installed(ANSIBLE_PLAYBOOK) {
         true => Ok(runs),

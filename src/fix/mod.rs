@@ -23,7 +23,6 @@ use serde_json::Value;
 use tokio::task::spawn_blocking;
 
 use crate::{
-    config::ConfigError,
     domain::{
         ObjectRef, Time,
         edit::{FieldPath, Proposal},
@@ -92,19 +91,15 @@ struct LiveObject {
 impl Fixer {
     /// Creates a fixer that uses the checkout `repo`, or else the configured ones, or else that of
     /// the current directory.
-    pub(crate) fn new(
-        ctx: &Ctx,
-        reader: Option<KubeReader>,
-        repo: Option<PathBuf>,
-    ) -> Result<Self, ConfigError> {
-        Ok(Self {
+    pub(crate) fn new(ctx: &Ctx, reader: Option<KubeReader>, repo: Option<PathBuf>) -> Self {
+        Self {
             ctx: ctx.clone().into(),
             checkouts: Arc::new(Checkouts {
                 builds: BuildCache::enabled(),
-                ..checkouts_of(ctx, repo)?
+                ..checkouts_of(ctx, repo)
             }),
             reader,
-        })
+        }
     }
 
     /// Sets whether it may pull the Helm charts that the cache lacks.

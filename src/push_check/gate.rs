@@ -106,7 +106,7 @@ pub(crate) async fn assess_push(
 ) -> Option<Assessment> {
     let checker = Checker::new(
         ctx,
-        checkouts_of(ctx, None).ok()?,
+        checkouts_of(ctx, None),
         reader,
         Some(inventory.clone()),
     );

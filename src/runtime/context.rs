@@ -12,8 +12,8 @@ use tokio::sync::watch;
 
 use super::{exit::Exit, once_map::OnceMap, print::complain};
 use crate::{
-    config::{self, Config, ConfigError, ContextColour, Paths, ProfileError, Sections, TimeLimit},
-    domain::{CommandRule, Profile, Time},
+    config::{self, Config, Paths, ProfileError, TimeLimit},
+    domain::{Profile, Time},
     redbutton::{ReadOnly, Rules},
     sources::{
         argocd::ArgoSettings,
@@ -89,10 +89,12 @@ impl Globals {
 pub struct Ctx {
     /// Options as given.
     pub globals: Globals,
-    /// Configuration.
+    /// The configuration, as it was read at the start.
     pub config: Config,
     /// The path of the configuration file, which may not exist.
     pub config_file: PathBuf,
+    /// The text of that file, in which errors are located.
+    pub(crate) config_text: Arc<str>,
     /// Profile.
     pub profile: Profile,
     /// The user's directories.
@@ -112,9 +114,6 @@ pub struct Ctx {
 pub struct Connections {
     pub(super) settings: OnceMap<ArgoSettings>,
     logins: Logins,
-    command_rules: Arc<[CommandRule]>,
-    appends_progress: bool,
-    context_colours: Vec<ContextColour>,
     pub(super) host_reads: HostReads,
 }
 
@@ -148,36 +147,24 @@ impl Ctx {
             complain!("redbutton: {message}");
             Exit::Config
         };
-        let (config, mut sections) =
-            config::load_all(&config_file, must_exist).map_err(|err| complain(err.to_string()))?;
-        // these are read only here, so they may come from a pipe
-        let progress = std::mem::take(&mut sections.progress);
-        let no_smart = std::mem::take(&mut sections.proxmox_hosts).no_smart;
-        let context_colours = std::mem::take(&mut sections.context_colours);
-        let configured = sections.request_timeout.take();
-        let timeout = timeout.or(configured);
-        let timeout = timeout.map(|limit| RequestTimeout::new(limit.0));
-        if sections != Sections::default() && !config_file.is_file() {
-            return Err(complain(format!(
-                "{}: [prometheus], [alertmanager], [assistant], [console], [ssh], [volumes], [[repository]], [[plugin]] and [[command]] cannot be read from a pipe: expected a regular file",
-                config_file.display()
-            )));
-        }
-        let (profile, command_rules) =
-            profile(globals, &config).map_err(|err| complain(err.to_string()))?;
+        let text =
+            config::read_text(&config_file, must_exist).map_err(|err| complain(err.to_string()))?;
+        let config = config::parse(&config_file, &text).map_err(|err| complain(err.to_string()))?;
+        let no_smart = config.proxmox_hosts.no_smart;
+        let timeout = timeout.or(config.request_timeout);
+        let timeout = timeout.map(|TimeLimit(limit)| RequestTimeout::new(limit));
+        let profile = profile(globals, &config).map_err(|err| complain(err.to_string()))?;
         Ok(Self {
             globals: globals.clone(),
             config,
             config_file,
+            config_text: text.into(),
             profile,
             paths,
             guests_changed: watch::Sender::new(()),
             argocd: Connections {
                 settings: OnceMap::default(),
                 logins: Logins::attached(timeout.unwrap_or_default()),
-                command_rules: command_rules.into(),
-                appends_progress: progress.auto_append,
-                context_colours,
                 host_reads: HostReads {
                     no_disks: no_smart.then_some("no-smart is set under [proxmox-hosts]"),
                     no_updates: None,
@@ -194,10 +181,11 @@ impl Ctx {
     pub fn unconfigured(globals: Globals) -> Result<Self, ProfileError> {
         let (config, paths) = (Config::default(), Paths::of_user());
         Ok(Self {
-            profile: profile(&globals, &config)?.0,
+            profile: profile(&globals, &config)?,
             globals,
             config,
             config_file: PathBuf::new(),
+            config_text: Arc::default(),
             paths,
             guests_changed: watch::Sender::new(()),
             argocd: Connections::default(),
@@ -231,16 +219,6 @@ impl Ctx {
         &self.argocd.logins
     }
 
-    /// Returns the profile's rules for typed commands.
-    pub(crate) const fn command_rules(&self) -> &Arc<[CommandRule]> {
-        &self.argocd.command_rules
-    }
-
-    /// Whether finished changes are appended to PROGRESS.md without a question.
-    pub(crate) const fn appends_progress(&self) -> bool {
-        self.argocd.appends_progress
-    }
-
     /// Returns the limit that all clients share.
     pub(crate) const fn timeout(&self) -> RequestTimeout {
         self.logins().timeout()
@@ -263,8 +241,7 @@ impl Ctx {
     pub fn on(&self, context: &str) -> Result<Self, ProfileError> {
         let mut ctx = self.clone();
         ctx.globals.context = Some(context.into());
-        let (profile, command_rules) = profile(&ctx.globals, &ctx.config)?;
-        (ctx.profile, ctx.argocd.command_rules) = (profile, command_rules.into());
+        ctx.profile = profile(&ctx.globals, &ctx.config)?;
         Ok(ctx)
     }
 
@@ -301,7 +278,7 @@ impl Ctx {
 
     /// Returns the colour configured for a context, or else for one with its server and user.
     pub(crate) fn colour_of(&self, context: &str) -> Option<Color> {
-        let entries = self.argocd.context_colours.iter();
+        let entries = self.config.context.iter();
         let mut entries = entries.filter(|entry| entry.colour.is_some()).peekable();
         if context.is_empty() || entries.peek().is_none() {
             return None;
@@ -324,15 +301,6 @@ impl Ctx {
         })
     }
 
-    /// Reads the sections of the configuration file that [`Config`] has no field for.
-    pub(crate) fn sections(&self) -> Result<Sections, ConfigError> {
-        // a pipe can be read only once
-        if !self.config_file.is_file() {
-            return Ok(Sections::default());
-        }
-        config::load_all(&self.config_file, false).map(|(_, sections)| sections)
-    }
-
     /// Returns the current time: `--now` if given, otherwise the system clock.
     #[must_use]
     pub fn now(&self) -> Time {
@@ -341,20 +309,16 @@ impl Ctx {
 }
 
 /// Loads the profile from `--profile`, otherwise the context's profile, otherwise the default one.
-fn profile(
-    globals: &Globals,
-    config: &Config,
-) -> Result<(Profile, Vec<CommandRule>), ProfileError> {
+fn profile(globals: &Globals, config: &Config) -> Result<Profile, ProfileError> {
     let named = globals.profile.as_deref();
     let named = named.or_else(|| profile_of_context(globals, config));
-    let (mut profile, command_rules) =
-        config::profile_with_rules(named.unwrap_or(&config.profile))?;
+    let mut profile = config::profile(named.unwrap_or(&config.profile))?;
     // a profile names a real checkout
     if let Some(dir) = globals.demo_dir() {
         let checkout = Some(dir.join("checkout")).filter(|checkout| checkout.is_dir());
         profile.git.checkout = checkout.as_deref().unwrap_or(dir).display().to_string();
     }
-    Ok((profile, command_rules))
+    Ok(profile)
 }
 
 /// Returns the profile configured for the selected context, or else for one with its server and

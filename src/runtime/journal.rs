@@ -29,8 +29,10 @@ pub(crate) fn of(ctx: &Ctx) -> Journal {
 
 /// Returns the PROGRESS.md that finished changes are appended to without a question, if there is one.
 pub(crate) fn auto_progress(ctx: &Ctx) -> Option<AutoProgress> {
-    let path = ctx.config.journal.progress.as_deref();
-    let path = config::expand(path.filter(|_| ctx.appends_progress())?);
+    if !ctx.config.progress.auto_append {
+        return None;
+    }
+    let path = config::expand(ctx.config.journal.progress.as_deref()?);
     Some(AutoProgress::new(path, &of(ctx)))
 }
 

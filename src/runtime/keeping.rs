@@ -18,13 +18,13 @@ use crate::{
 /// The time after which a change by another process is seen.
 pub(crate) const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Reads the choice and the configured exclusions. If the context or the configuration cannot be read,
-/// no PV may be written to, and so nothing counts as kept.
+/// Reads the choice and the configured exclusions. If the context cannot be read, no PV may be
+/// written to, and so nothing counts as kept.
 pub(crate) fn choice_of(ctx: &Ctx) -> Keeping {
     let read = || {
         let context = kube::context(&kube_settings(ctx)).ok()?;
         let file = choice::file(&ctx.paths.state, &context.server);
-        let volumes = ctx.sections().ok()?.volumes;
+        let volumes = ctx.config.volumes.clone();
         Some(Keeping {
             exclusions: Exclusions {
                 pvcs: volumes.exclude,

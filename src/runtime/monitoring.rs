@@ -3,11 +3,11 @@
 
 use std::sync::Arc;
 
-use futures::{FutureExt, TryFutureExt, future};
+use futures::{FutureExt, TryFutureExt};
 
 use super::{context::Ctx, wait_line::WaitLine};
 use crate::{
-    config::{MonitoringConfig, SecretError, Sections, expand},
+    config::{MonitoringConfig, SecretError, expand},
     inventory::{Inventory, MonitoringServer, MonitoringUpdate},
     sources::{
         kube::{KubeReader, Likeness},
@@ -70,7 +70,13 @@ pub(crate) fn configured(
     context: &str,
     server: MonitoringServer,
 ) -> Option<MonitoringConfig> {
-    section(ctx, ctx.sections().ok()?, context, server)
+    let section = match server {
+        MonitoringServer::Prometheus => &ctx.config.prometheus,
+        MonitoringServer::Alertmanager => &ctx.config.alertmanager,
+    };
+    section
+        .clone()
+        .filter(|section| applies(ctx, section, context))
 }
 
 /// Returns the updates that tell the inventory which servers are [`configured`].
@@ -91,19 +97,6 @@ fn applies(ctx: &Ctx, section: &MonitoringConfig, context: &str) -> bool {
     names.any(|name| known.compare(name, context) == Likeness::Same)
 }
 
-fn section(
-    ctx: &Ctx,
-    all: Sections,
-    context: &str,
-    server: MonitoringServer,
-) -> Option<MonitoringConfig> {
-    let section = match server {
-        MonitoringServer::Prometheus => all.prometheus,
-        MonitoringServer::Alertmanager => all.alertmanager,
-    };
-    section.filter(|section| applies(ctx, section, context))
-}
-
 /// Returns `None` if the server is switched off.
 fn connector(
     ctx: &Ctx,
@@ -111,15 +104,7 @@ fn connector(
     server: MonitoringServer,
 ) -> Option<Connector> {
     let context = reader.map_or("", KubeReader::context);
-    let settings = match ctx.sections() {
-        Ok(sections) => settings(ctx, section(ctx, sections, context, server))?,
-        // the file was changed since the start, and may have switched the server off
-        Err(err) => Settings {
-            credentials: future::err(Arc::new(err) as _).boxed().shared(),
-            is_configured: true,
-            ..settings(ctx, None)?
-        },
-    };
+    let settings = settings(ctx, configured(ctx, context, server))?;
     Some(Connector::new(server, settings, reader.cloned()))
 }
 

@@ -3,7 +3,6 @@
 use futures::future::join_all;
 
 use crate::{
-    config::ConfigError,
     fix::Fixer,
     inventory::Inventory,
     redbutton::{GitLookup, GitWay, InGit},
@@ -26,21 +25,14 @@ pub(crate) async fn look_up(
     join_all(ways.iter().map(|way| look_up_one(&fixer, inventory, way))).await
 }
 
-async fn look_up_one(
-    fixer: &Result<Fixer, ConfigError>,
-    inventory: &Inventory,
-    way: &GitWay,
-) -> GitLookup {
+async fn look_up_one(fixer: &Fixer, inventory: &Inventory, way: &GitWay) -> GitLookup {
     if way.fields.iter().any(|field| field.object.is_guest()) {
         let guests = way
             .fields
             .iter()
             .map(|field| field.object.clone())
             .collect();
-        let places = match fixer {
-            Ok(fixer) => fixer.describe_guests(inventory, guests).await,
-            Err(_) => None,
-        };
+        let places = fixer.describe_guests(inventory, guests).await;
         let text = places.map(|places| way.instructions.replace("{}", &places));
         return GitLookup {
             text: text.unwrap_or_default(),
@@ -49,20 +41,14 @@ async fn look_up_one(
     }
     let (mut places, mut files, mut failure) = (Vec::new(), Vec::new(), None);
     for field in way.fields.iter().take(MAX_OBJECTS) {
-        let found = match fixer {
-            Ok(fixer) => fixer
-                .locate(inventory, &field.object, &field.path)
-                .await
-                .map_err(|err| err.to_string()),
-            Err(err) => Err(err.to_string()),
-        };
+        let found = fixer.locate(inventory, &field.object, &field.path).await;
         let place = match found {
             Ok(at) => {
                 files.push(format!("{}:{}", at.file, at.line));
                 format!("{}:{} of {}", at.file, at.line, at.repository)
             }
             Err(err) => {
-                failure.get_or_insert(err);
+                failure.get_or_insert(err.to_string());
                 field.sources.clone()
             }
         };
@@ -82,8 +68,8 @@ async fn look_up_one(
             None => text,
             Some(err) => format!("{text} (file not known: {err})"),
         },
-        value: match (fixer, way.fields.as_slice()) {
-            (Ok(fixer), [field]) if field.wants_value => {
+        value: match way.fields.as_slice() {
+            [field] if field.wants_value => {
                 fixer
                     .value_in_git(inventory, &field.object, &field.path)
                     .await

@@ -132,8 +132,8 @@ pub(crate) async fn diagnose_object(
     runbooks: &Runbooks,
     object: &ObjectRef,
 ) -> Option<Conclusion> {
-    let fixer = Fixer::new(ctx, snapshot.reader(), None).ok();
-    diagnose_with(ctx, snapshot, runbooks, object, fixer.as_ref()).await
+    let fixer = Fixer::new(ctx, snapshot.reader(), None);
+    diagnose_with(ctx, snapshot, runbooks, object, &fixer).await
 }
 
 /// Like [`diagnose_object`], with the checkouts of a fixer, which keeps what it builds for the fix.
@@ -142,7 +142,7 @@ pub(crate) async fn diagnose_with(
     snapshot: &mut Snapshot,
     runbooks: &Runbooks,
     object: &ObjectRef,
-    fixer: Option<&Fixer>,
+    fixer: &Fixer,
 ) -> Option<Conclusion> {
     // The rounds and the scan share the digests of the logs.
     let memo = Arc::default();
@@ -160,7 +160,7 @@ pub(crate) async fn diagnose_with(
     let input = input(ctx, snapshot, runbooks);
     Cache::brief(memo).reconcile(&input, &mut diagnosis);
     add_unread(&input, &mut diagnosis);
-    if let Some(fixer) = fixer.filter(|fixer| fixer.has_checkouts()) {
+    if fixer.has_checkouts() {
         let trace = snapshot
             .wait_line()
             .during(
@@ -227,9 +227,8 @@ pub(crate) async fn scan(
     );
     // Without the cache, the diagnoses need not be copied.
     drop(cache);
-    if let Ok(fixer) = Fixer::new(ctx, snapshot.reader(), None)
-        && fixer.has_checkouts()
-    {
+    let fixer = Fixer::new(ctx, snapshot.reader(), None);
+    if fixer.has_checkouts() {
         let (namespace, count) = match depth {
             Depth::Thorough { namespace } => (namespace, THOROUGH_INCIDENTS),
             _ => (None, QUICK_INCIDENTS),

@@ -3,7 +3,6 @@
 use futures::future::BoxFuture;
 
 use crate::{
-    config::ConfigError,
     domain::Kind,
     fix::Fixer,
     inventory::{Basis, Inventory},
@@ -26,8 +25,6 @@ pub enum ReplanError {
     Read(#[from] FreshReadError),
     #[error(transparent)]
     Plan(#[from] NotPlanned),
-    #[error(transparent)]
-    Config(#[from] ConfigError),
 }
 
 /// Reads a basis into an inventory, and returns the reader that did. Without a cluster there is none.
@@ -66,7 +63,7 @@ pub async fn plan_again(
     let mut current = shown.plan_again(&inputs)?;
     match &mut current {
         Work::Git(plan) if shown.is_push() => {
-            let cluster = Fixer::new(ctx, reader, None)?
+            let cluster = Fixer::new(ctx, reader, None)
                 .checker(inventory)
                 .into_cluster(now);
             plan.plan_again(&cluster).await;

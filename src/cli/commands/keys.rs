@@ -18,10 +18,9 @@ pub(crate) fn run(ctx: &Ctx) -> Result<Exit, Exit> {
         complain!("redbutton: {message}");
         Exit::Config
     };
-    let sections = ctx.sections().map_err(|err| invalid(err.to_string()))?;
-    let keymap = bind_actions(&ctx.config, &sections)
+    let keymap = bind_actions(&ctx.config)
         .map_err(|err| invalid(format!("{}: {err}", ctx.config_file.display())))?;
-    let keymap = load_commands(keymap, ctx, &sections).map_err(|err| invalid(err.to_string()))?;
+    let keymap = load_commands(keymap, ctx).map_err(|err| invalid(err.to_string()))?;
     for (title, keys) in keymap.by_screen() {
         let mut grid = Grid::new(&["KEY", "NAME", "ACTION"]);
         for key in keys {

@@ -146,11 +146,7 @@ async fn fix(args: &FixArgs, ctx: &Ctx, secrets: &SecretAccess) -> Result<Exit, 
     let (runbooks, rules) = (runbooks::of(ctx)?, ctx.rules()?);
     let mut snapshot =
         gather_for_diagnosis(&ctx.showing(HostReads::for_kind(&typed.kind)), secrets).await?;
-    let fixer = Fixer::new(ctx, snapshot.reader(), args.repo.clone()).map_err(|err| {
-        complain!("redbutton: {err}");
-        Exit::Config
-    })?;
-    let fixer = fixer.fetching(args.fetch);
+    let fixer = Fixer::new(ctx, snapshot.reader(), args.repo.clone()).fetching(args.fetch);
     let object = subject::find(ctx, &mut snapshot, &typed).await?;
     let mut report = Report::new(object.clone());
     let committed = match args.push && args.set.is_empty() {

@@ -68,7 +68,7 @@ pub(super) async fn choose(
 ) -> Result<FixSubject, ProblemError> {
     let mut diagnosis = match rule {
         Some(_) => None,
-        None => diagnose_with(ctx, snapshot, runbooks, object, Some(fixer)).await,
+        None => diagnose_with(ctx, snapshot, runbooks, object, fixer).await,
     };
     if let Some(diagnosis) = diagnosis.take_if(|diagnosis| diagnosis.fault) {
         return Ok(FixSubject::Cause(diagnosis.into(), 0));

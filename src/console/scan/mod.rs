@@ -370,7 +370,7 @@ pub(super) async fn run_scan(
         scanner.credited.get_or_insert_with(Instant::now);
     }
     scanner.traces.add_to(&mut scan, &request, || {
-        Fixer::new(&request.ctx, reader, None).ok()
+        Some(Fixer::new(&request.ctx, reader, None))
     });
     show(scan, scanner.share.pause_after(took)).await;
 }

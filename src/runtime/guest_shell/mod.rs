@@ -14,7 +14,7 @@ use super::{
     context::Ctx,
 };
 use crate::{
-    config::{ConfigError, SshConfig},
+    config::SshConfig,
     domain::{Guest, GuestKind},
     sources::proxmox::{PveError, node_address},
 };
@@ -25,8 +25,6 @@ const API_PORT: u16 = 8006;
 /// The reason why there is no command.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum GuestShellError {
-    #[error(transparent)]
-    Config(#[from] ConfigError),
     #[error("{0} is not configured")]
     NotConfigured(String),
     #[error(transparent)]
@@ -47,15 +45,15 @@ pub(crate) async fn command(
     guest: &Guest,
     is_only_host: bool,
 ) -> Result<Vec<String>, GuestShellError> {
-    let config = ctx.sections()?.ssh;
-    if guest.kind == GuestKind::Qemu || guest_entry(&config, guest).is_some() {
-        return direct(&config, guest);
+    let config = &ctx.config.ssh;
+    if guest.kind == GuestKind::Qemu || guest_entry(config, guest).is_some() {
+        return direct(config, guest);
     }
     let host = match entry(&config.hosts, &guest.host, &guest.node) {
         Some(destination) => destination.to_owned(),
         None => host_address(ctx, guest, is_only_host).await?,
     };
-    Ok(through_host(&config, guest, &host))
+    Ok(through_host(config, guest, &host))
 }
 
 /// Returns the entry for `INSTALLATION/KEY`, or else for `KEY`.

@@ -3,25 +3,24 @@
 use std::path::PathBuf;
 
 use crate::{
-    config::{ConfigError, PluginRuns, chart_cache, expand},
+    config::{PluginRuns, chart_cache, expand},
     gitops::{CacheMode, ChartCache, Checkouts, Plugin, PluginTool},
     runtime::context::Ctx,
 };
 
 /// `repo` is the value of `--repo`.
-pub(crate) fn checkouts_of(ctx: &Ctx, repo: Option<PathBuf>) -> Result<Checkouts, ConfigError> {
-    let sections = ctx.sections()?;
-    let plugins = sections.plugin.into_iter().map(|plugin| Plugin {
-        name: plugin.name,
+pub(crate) fn checkouts_of(ctx: &Ctx, repo: Option<PathBuf>) -> Checkouts {
+    let plugins = ctx.config.plugin.iter().map(|plugin| Plugin {
+        name: plugin.name.clone(),
         tool: match plugin.runs {
             PluginRuns::Kustomize => PluginTool::Kustomize,
             PluginRuns::Helm => PluginTool::Helm,
             PluginRuns::Manifests => PluginTool::Manifests,
         },
-        value_files: plugin.value_files,
-        values_variable: plugin.values_variable,
+        value_files: plugin.value_files.clone(),
+        values_variable: plugin.values_variable.clone(),
     });
-    let repositories = sections.repository.into_iter();
+    let repositories = ctx.config.repository.iter();
     let mut configured: Vec<(String, PathBuf)> = repositories
         .map(|entry| (entry.url.clone(), entry.directory(&ctx.config_file)))
         .collect();
@@ -30,7 +29,7 @@ pub(crate) fn checkouts_of(ctx: &Ctx, repo: Option<PathBuf>) -> Result<Checkouts
         configured.push((git.repository.clone(), expand(git.checkout.as_ref())));
     }
     let explicit = repo.map(|repo| expand(&repo));
-    Ok(Checkouts {
+    Checkouts {
         explicit,
         configured,
         current: current_directory(ctx),
@@ -41,7 +40,7 @@ pub(crate) fn checkouts_of(ctx: &Ctx, repo: Option<PathBuf>) -> Result<Checkouts
         },
         plugins: plugins.collect(),
         ..Checkouts::default()
-    })
+    }
 }
 
 /// Returns the current directory if it is in a checkout. The demo uses only its own checkout.

@@ -131,7 +131,8 @@ fn setup(app: &App, ways: &ModelSetup, selected: usize, room: usize) -> Vec<Line
     let paragraph = |head, text: String| section(app, head, vec![plain(text, theme.text())], room);
     let state = paragraph("Setup", "No model is set up, so nothing was sent.".into());
     let Some(chosen) = ways.choices.get(selected) else {
-        let advice = format!("Install pi, llm or Ollama, or add this section to {file}:");
+        let advice =
+            format!("Install pi, llm or Ollama, or add this section to {file} and restart:");
         let example = verbatim(EXAMPLE, theme.dim(), room);
         return [state, paragraph("", advice), vec![Line::default()], example].concat();
     };

@@ -1,9 +1,9 @@
 //! Requests and replies of interactive commands.
 
-use std::{process::ExitStatus, sync::Arc, time::Duration};
+use std::{process::ExitStatus, time::Duration};
 
 use crate::{
-    domain::{CommandRule, Guest, ObjectRef, PlaybookRun},
+    domain::{Guest, ObjectRef, PlaybookRun},
     insight::diagnosis::inside::{InsideResults, Inspection},
     inventory::Inventory,
     redbutton::command::{ClearedCommand, TerminalUse},
@@ -73,8 +73,6 @@ pub(crate) enum InteractiveReply {
     Playbooks(u64, Result<Vec<PlaybookRun>, String>),
     /// A command has chosen this context, or changed its login.
     Reconnect(String),
-    /// The rules that the profile of the context has for typed commands, if it has any.
-    Rules(Arc<[CommandRule]>),
     /// The result of an [`InspectionRun`] for this subject.
     Inspected(ObjectRef, Box<Inspection>, InspectionOutcome),
 }

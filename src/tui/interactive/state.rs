@@ -1,12 +1,10 @@
 //! The state of interactive work.
 
-use std::sync::Arc;
-
 use super::{launch::Launch, playbook::Playbooks, target::Containers};
 use crate::{
-    domain::{CommandRule, Key, ObjectRef, Text},
+    domain::{Key, ObjectRef, Text},
     journal::Registry,
-    redbutton::command::{BrokenRule, broken_rules, judge_line},
+    redbutton::command::judge_line,
 };
 
 /// What the user asked for.
@@ -22,8 +20,6 @@ pub(crate) struct Interactive {
     pub launches: Vec<Launch>,
     /// The command that has the terminal.
     pub running: Option<Launch>,
-    /// The profile's rules for typed commands.
-    pub(super) rules: Arc<[CommandRule]>,
     pub(super) playbooks: Playbooks,
     /// The request that waits for the container picker.
     pub(super) choosing: Option<(Purpose, Containers)>,
@@ -34,11 +30,6 @@ pub(crate) struct Interactive {
 }
 
 impl Interactive {
-    /// Returns the profile's rules that a line breaks.
-    pub(crate) fn broken_rules(&self, line: &str) -> Vec<BrokenRule<'_>> {
-        broken_rules(line, &self.rules)
-    }
-
     /// Makes `line` the command that is passing the gate. An unknown line counts as typed.
     pub(crate) fn select(&mut self, line: &str, registry: &Registry) -> &Launch {
         self.launches.retain(|launch| launch.judgement.line == line);

@@ -19,7 +19,6 @@ pub(crate) fn on_reply(app: &mut App, reply: InteractiveReply) {
         InteractiveReply::GuestCommand(object, command) => guest::on_command(app, &object, command),
         InteractiveReply::Playbooks(id, found) => playbook::on_found(app, id, found),
         InteractiveReply::Reconnect(context) => app.outbox.push(Job::SwitchContext(context)),
-        InteractiveReply::Rules(rules) => app.interactive.rules = rules,
         InteractiveReply::Inspected(subject, inspection, outcome) => {
             on_inspected(app, &subject, &inspection, outcome);
         }

@@ -157,17 +157,7 @@ async fn edit(
     else {
         return unchecked;
     };
-    let fixer = match Fixer::new(ctx, snapshot.reader(), None) {
-        Ok(fixer) => fixer,
-        Err(err) => {
-            let reason = err.to_string();
-            let status = EditStatus::NotChecked { reason };
-            return Edit {
-                status,
-                ..unchecked
-            };
-        }
-    };
+    let fixer = Fixer::new(ctx, snapshot.reader(), None);
     let inventory = &snapshot.inventory;
     let proposal = match fixer
         .propose_values(inventory, &object, values, reason)

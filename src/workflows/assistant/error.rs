@@ -5,9 +5,7 @@ use std::{path::PathBuf, time::Duration};
 use humantime::format_duration;
 
 use crate::{
-    config::{ConfigError, SecretError},
-    insight::suggestion::AnswerError,
-    runtime::file_error::FileError,
+    config::SecretError, insight::suggestion::AnswerError, runtime::file_error::FileError,
     sources::assistant::ModelError,
 };
 
@@ -16,8 +14,6 @@ use crate::{
 pub(crate) enum AskError {
     #[error("no model is configured: run `redbutton init`, or add an [assistant] section with `command`, or with `url` and `model`, to {}", .0.display())]
     NotConfigured(PathBuf),
-    #[error(transparent)]
-    Config(Box<ConfigError>),
     #[error("nothing was sent, because you have not agreed to this destination")]
     NoConsent,
     #[error("nothing was sent, because your consent cannot be saved: {0}")]
@@ -34,10 +30,4 @@ pub(crate) enum AskError {
         "the model asked for more reading and named no cause; `max-rounds` in [assistant] is {0}"
     )]
     NoConclusion(usize),
-}
-
-impl From<ConfigError> for AskError {
-    fn from(err: ConfigError) -> Self {
-        Self::Config(err.into())
-    }
 }

@@ -65,10 +65,10 @@ pub(crate) struct Assistant {
 }
 
 impl Assistant {
-    /// Reads the configuration. Nothing is run or sent.
+    /// Returns the configured assistant. Nothing is run or sent.
     pub(crate) fn configured(ctx: &Ctx) -> Result<Self, AskError> {
         let missing = || AskError::NotConfigured(ctx.config_file.clone());
-        let config = ctx.sections()?.assistant.ok_or_else(missing)?;
+        let config = ctx.config.assistant.clone().ok_or_else(missing)?;
         let destination = Destination::of(&config).ok_or_else(missing)?;
         Ok(Self {
             consent: Consent::new(&ctx.paths.state, &destination.words()),

@@ -1,7 +1,7 @@
 //! Finds the models that the user has, and saves the one that is chosen. No model is run.
 
 use crate::{
-    config::{ConfigEditor, EditError, ModelChoice},
+    config::{Config, ConfigEditor, EditError, ModelChoice},
     runtime::{context::Ctx, subprocess::is_installed},
     sources::assistant::ollama,
 };
@@ -25,8 +25,9 @@ pub(crate) async fn available() -> Vec<ModelChoice> {
     programs.chain(local).collect()
 }
 
-/// Writes a choice to the configuration file. The first question still needs consent.
-pub(crate) fn save(ctx: &Ctx, choice: &ModelChoice) -> Result<(), EditError> {
+/// Writes a choice to the configuration file, and returns what that then says. The first question
+/// still needs consent.
+pub(crate) fn save(ctx: &Ctx, choice: &ModelChoice) -> Result<Config, EditError> {
     let mut editor = ConfigEditor::open(&ctx.config_file)?;
     choice.add_to(&mut editor);
     editor.save()

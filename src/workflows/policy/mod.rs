@@ -79,7 +79,7 @@ async fn ansible(
         return None;
     }
     let is_required = repo.is_some();
-    let fixer = Fixer::new(ctx, None, repo).ok()?;
+    let fixer = Fixer::new(ctx, None, repo);
     let reason = match fixer.ansible(inventory, guests).await {
         Ok(found) if !found.inventories.is_empty() || !found.gaps.is_empty() => return Some(found),
         Ok(_) => "the checkout has no Ansible inventory".to_owned(),

@@ -25,14 +25,12 @@ pub(crate) async fn find(
         explanation: Vec::new(),
     };
     let fixer = Fixer::new(ctx, reader.clone(), None);
-    if let Ok(fixer) = &fixer
-        && object.is_guest()
-    {
+    if object.is_guest() {
         return fixer.guest_file(&inventory, object).await;
     }
     let chain = with_controllers(reader.as_ref(), &mut inventory, object).await;
-    match (chain, fixer) {
-        (Ok(chain), Ok(fixer)) => {
+    match chain {
+        Ok(chain) => {
             let search = Search {
                 ctx,
                 fixer: &fixer,
@@ -40,10 +38,7 @@ pub(crate) async fn find(
             };
             search.run(&chain, &mut file).await;
         }
-        (Err(err), _) => file
-            .explanation
-            .push(format!("Its file is not known: {err}.")),
-        (_, Err(err)) => file
+        Err(err) => file
             .explanation
             .push(format!("Its file is not known: {err}.")),
     }

@@ -48,10 +48,7 @@ fn describe(failure: &Unanswered) -> String {
 
 impl Session {
     pub(super) async fn open(args: &CheckArgs, ctx: &Ctx) -> Result<Self, Exit> {
-        let mut checkouts = checkouts_of(ctx, None).map_err(|err| {
-            complain!("redbutton: {err}");
-            Exit::Config
-        })?;
+        let mut checkouts = checkouts_of(ctx, None);
         if args.fetch {
             checkouts.charts.mode = CacheMode::Fetch;
         }

@@ -51,11 +51,11 @@ fn check_file(path: &Path, globals: &Globals) -> Result<Exit, ConfigError> {
         );
         return Ok(check_approved(&Config::default()));
     }
-    let text = config::read_text(path)?;
-    let (config, sections) = config::parse_all(path, &text)?;
+    let text = config::read_text(path, true)?;
+    let config = config::parse(path, &text)?;
     let mut errors = semantic_errors(&config);
-    let keymap = bind_actions(&config, &sections).ok();
-    let keymap = keymap.map(|keymap| bind_commands(keymap, &config, &sections));
+    let keymap = bind_actions(&config).ok();
+    let keymap = keymap.map(|keymap| bind_commands(keymap, &config));
     let keymap = keymap.and_then(|bound| bound.map_err(|err| errors.push(err)).ok());
     for error in &errors {
         complain!("{}", error.in_file(path, &text));
@@ -63,8 +63,8 @@ fn check_file(path: &Path, globals: &Globals) -> Result<Exit, ConfigError> {
     if !errors.is_empty() {
         return Ok(Exit::Config);
     }
-    let mut unusable = files::unusable(&config, &sections);
-    for (at, repository) in sections.repository.iter().enumerate() {
+    let mut unusable = files::unusable(&config);
+    for (at, repository) in config.repository.iter().enumerate() {
         if let Err(err) = Checkout::open(&repository.directory(path)) {
             let why = format!("`redbutton fix` cannot use a [[repository]]: {err}");
             unusable.push(Field::top("repository").at(at).at("checkout").invalid(why));

@@ -3,12 +3,12 @@
 use std::path::Path;
 
 use crate::{
-    config::{Config, Field, Invalid, SecretRef, Sections, expand},
+    config::{Config, Field, Invalid, SecretRef, expand},
     sources::{argocd::cli_token, tls},
 };
 
 /// Returns an error for each file that cannot be used. It runs no command and contacts no server.
-pub(super) fn unusable(config: &Config, sections: &Sections) -> Vec<Invalid> {
+pub(super) fn unusable(config: &Config) -> Vec<Invalid> {
     let mut found = Vec::new();
     for (at, argo) in config.argocd.iter().enumerate() {
         let entry = Field::top("argocd").at(at);
@@ -31,13 +31,13 @@ pub(super) fn unusable(config: &Config, sections: &Sections) -> Vec<Invalid> {
         found.extend(secret(entry.at("password"), pve.password.as_ref()));
         found.extend(authority(entry.at("ca-file"), pve.ca_file.as_deref()));
     }
-    for (name, section) in sections.monitoring() {
+    for (name, section) in config.monitoring() {
         let entry = Field::top(name);
         found.extend(secret(entry.at("token"), section.token.as_ref()));
         found.extend(secret(entry.at("password"), section.password.as_ref()));
         found.extend(authority(entry.at("ca-file"), section.ca_file.as_deref()));
     }
-    if let Some(section) = &sections.assistant {
+    if let Some(section) = &config.assistant {
         let entry = Field::top("assistant");
         found.extend(secret(entry.at("token"), section.token.as_ref()));
         found.extend(authority(entry.at("ca-file"), section.ca_file.as_deref()));

@@ -99,7 +99,7 @@ fn init(path: &Path, force: bool) -> Exit {
 }
 
 fn schema() -> Exit {
-    match serde_json::to_string_pretty(&config::file_schema()) {
+    match serde_json::to_string_pretty(&schemars::schema_for!(config::Config)) {
         Ok(text) => {
             say!("{text}");
             Exit::Healthy

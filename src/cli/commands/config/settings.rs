@@ -5,7 +5,7 @@ use serde_json::Value;
 
 use crate::{
     cli::output::listing::{entry, paragraph},
-    config,
+    config::Config,
     domain::user_command::Placeholder,
     runtime::{exit::Exit, print::say},
 };
@@ -19,7 +19,7 @@ const MEANING: &str = "      ";
 
 /// Runs the command.
 pub(super) fn run() -> Exit {
-    let schema = Schema(config::file_schema().to_value());
+    let schema = Schema(schemars::schema_for!(Config).to_value());
     say!("{}", paragraph(INTRODUCTION));
     schema.print_table(&schema.0, "");
 

@@ -114,8 +114,8 @@ async fn diagnose_subject(
         Ok(object) => object,
         Err(exit) => return exit,
     };
-    let fixer = Fixer::new(ctx, snapshot.reader(), None).ok();
-    let diagnosing = investigate::diagnose_with(ctx, snapshot, runbooks, &object, fixer.as_ref());
+    let fixer = Fixer::new(ctx, snapshot.reader(), None);
+    let diagnosing = investigate::diagnose_with(ctx, snapshot, runbooks, &object, &fixer);
     let Some(mut diagnosis) = diagnosing.await else {
         complain!("redbutton: {object} not found");
         return Exit::Unreadable;
@@ -145,7 +145,7 @@ async fn diagnose_subject(
             print_json(output, &snapshot.inventory);
         }
         OutputFormat::Text => {
-            let hint = fix_hint(fixer.as_ref(), snapshot, runbooks, &diagnosis).await;
+            let hint = fix_hint(&fixer, snapshot, runbooks, &diagnosis).await;
             say!(
                 "{}",
                 text(&diagnosis, inventory, hint.as_deref()).trim_end()
@@ -187,7 +187,7 @@ async fn diagnose_subject(
 
 /// Returns the line that points to `redbutton fix`. It promises a patch only after making that patch.
 async fn fix_hint(
-    fixer: Option<&Fixer>,
+    fixer: &Fixer,
     snapshot: &Snapshot,
     runbooks: &Runbooks,
     diagnosis: &Conclusion,
@@ -195,7 +195,6 @@ async fn fix_hint(
     if !diagnosis.fault {
         return None;
     }
-    let fixer = fixer?;
     let inventory = &snapshot.inventory;
     let command = format!("`redbutton fix {}`", shell_word(&diagnosis.subject.short()));
     let choices = |error: FixError| {

@@ -137,7 +137,7 @@ fn references(ctx: &Ctx) -> Vec<(String, &'static str, crate::config::SecretRef)
             );
         }
     }
-    for (name, section) in ctx.sections().unwrap_or_default().monitoring() {
+    for (name, section) in ctx.config.monitoring() {
         for (secret_kind, secret) in [("token", &section.token), ("password", &section.password)] {
             let secret = secret.clone().filter(|_| section.enabled);
             out.extend(secret.map(|secret| (name.to_owned(), secret_kind, secret)));

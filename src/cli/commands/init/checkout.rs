@@ -7,7 +7,7 @@ use std::{
 
 use super::{InitError, Setup, heading};
 use crate::{
-    config::{expand, load_all},
+    config::expand,
     domain::join_truncated,
     gitops::{Checkout, GitError},
     redbutton::git::hook::Hook,
@@ -27,7 +27,7 @@ pub(super) fn choose(setup: &mut Setup) -> Result<(), InitError> {
             .note("no Application with a Git repository was read");
         return Ok(());
     }
-    let missing = without_checkout(setup)?;
+    let missing = without_checkout(setup);
     let has_one = missing.len() < setup.repositories.len();
     let mut found = clone_of(Path::new("."), &missing).ok().flatten();
     if found.is_none() && !missing.is_empty() {
@@ -72,8 +72,8 @@ pub(super) fn choose_for_ansible(setup: &mut Setup) -> Result<(), InitError> {
     {
         return Ok(());
     }
-    let (config, sections) = load_all(&setup.ctx.config_file, false)?;
-    if config.proxmox.is_empty() || !sections.repository.is_empty() {
+    let config = &setup.ctx.config;
+    if config.proxmox.is_empty() || !config.repository.is_empty() {
         return Ok(());
     }
     heading("Ansible checkout");
@@ -98,9 +98,10 @@ pub(super) fn choose_for_ansible(setup: &mut Setup) -> Result<(), InitError> {
 }
 
 /// Reports the configured checkouts, and returns the repositories that have none that can be opened.
-fn without_checkout(setup: &mut Setup) -> Result<Vec<String>, InitError> {
-    let (ctx, mut missing) = (&setup.ctx, Vec::<String>::new());
-    let entries = ctx.sections()?.repository.into_iter();
+fn without_checkout(setup: &mut Setup) -> Vec<String> {
+    let ctx = &setup.ctx;
+    let mut missing = Vec::<String>::new();
+    let entries = ctx.config.repository.iter();
     let mut configured: Vec<_> = entries
         .map(|entry| (entry.url.clone(), entry.directory(&ctx.config_file)))
         .collect();
@@ -125,7 +126,7 @@ fn without_checkout(setup: &mut Setup) -> Result<Vec<String>, InitError> {
         }
         missing.push(url.clone());
     }
-    Ok(missing)
+    missing
 }
 
 /// Returns the checkout that contains a folder and those of `urls` that are its remotes, if any is.
@@ -143,7 +144,7 @@ fn clone_of(folder: &Path, urls: &[String]) -> Result<Option<(Checkout, Vec<Stri
 
 /// Offers the pre-push hook for each known checkout that Argo CD deploys from.
 pub(super) fn offer_hook(setup: &mut Setup) -> Result<(), InitError> {
-    let checkouts = checkouts_of(&setup.ctx, None)?;
+    let checkouts = checkouts_of(&setup.ctx, None);
     let urls = Vec::from_iter(setup.repositories.iter().cloned());
     let folders = checkouts
         .configured

@@ -113,8 +113,8 @@ fn state_of<'a>(inventory: &'a Inventory, id: &SourceId) -> Option<&'a SourceSta
 }
 
 /// Offers to switch off a source of usage that the cluster lacks or forbids, so that `doctor` passes.
-fn switch_off_missing_usage(setup: &Setup, inventory: &Inventory) -> Result<(), InitError> {
-    let config = &setup.ctx.config.kube;
+fn switch_off_missing_usage(setup: &mut Setup, inventory: &Inventory) -> Result<(), InitError> {
+    let config = setup.ctx.config.kube.clone();
     // a metrics API that exists and fails is tried again
     let metrics = state_of(inventory, &SourceId::Metrics);
     if !config.no_metrics && matches!(metrics, Some(SourceState::Unreachable { retry: None, .. })) {
@@ -131,7 +131,7 @@ fn switch_off_missing_usage(setup: &Setup, inventory: &Inventory) -> Result<(), 
     Ok(())
 }
 
-fn switch_off(setup: &Setup, finding: &str, key: &str) -> Result<(), InitError> {
+fn switch_off(setup: &mut Setup, finding: &str, key: &str) -> Result<(), InitError> {
     setup.checklist.note(finding);
     let question = format!("Do without it in all contexts, by setting {key}?");
     if !unless_skipped(setup.prompter.confirm(&question, true))?.unwrap_or_default() {

@@ -5,7 +5,7 @@ use std::{mem, path::Path};
 use toml_edit::{Item, RawString, Table, TableLike, Value};
 
 use crate::{
-    config::{Config, ConfigEditor, ConfigError, Sections, parse_all},
+    config::{Config, ConfigEditor, ConfigError, parse},
     inventory::Backend,
 };
 
@@ -85,12 +85,12 @@ impl ConfigEntry {
     }
 
     /// Loads it as a configuration of its own, so that what is tested is what would be saved.
-    pub(super) fn parse(&self) -> Result<(Config, Sections), ConfigError> {
+    pub(super) fn parse(&self) -> Result<Config, ConfigError> {
         let text = match place(&self.backend) {
             (list, Some(_)) => format!("[[{list}]]\n{}", self.values),
             (section, None) => format!("[{section}]\n{}", self.values),
         };
-        parse_all(Path::new("the answers"), &text)
+        parse(Path::new("the answers"), &text)
     }
 
     /// Adds it to the file, or changes the entry that is there.

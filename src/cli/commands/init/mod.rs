@@ -23,7 +23,7 @@ use std::{
 
 use crate::{
     cli::checklist::Checklist,
-    config::{ConfigEditor, ConfigError, EditError, TimeLimit},
+    config::{ConfigEditor, EditError, TimeLimit},
     inventory::{Inventory, MonitoringServer},
     mask::Masked,
     runtime::{
@@ -58,8 +58,6 @@ enum InitError {
     Interrupted,
     #[error("cannot read the answer: {0}")]
     Terminal(#[from] io::Error),
-    #[error(transparent)]
-    Load(#[from] ConfigError),
     #[error(transparent)]
     Save(#[from] EditError),
 }
@@ -118,7 +116,7 @@ pub(crate) async fn run(
     setup.run().await.map_err(|err| {
         complain!("redbutton: {}", clean(&err.to_string()));
         match err {
-            InitError::Load(_) | InitError::Save(_) => Exit::Config,
+            InitError::Save(_) => Exit::Config,
             InitError::Skipped | InitError::Interrupted | InitError::Terminal(_) => Exit::Warnings,
         }
     })?;
@@ -180,14 +178,15 @@ impl Setup {
         self.checklist.fail(Exit::Warnings, reason, "");
     }
 
-    /// Changes the file as it is now, so that an edit made during the questions stays.
-    fn save(&self, change: impl FnOnce(&mut ConfigEditor)) -> Result<(), InitError> {
+    /// Changes the file as it is now, so that an edit made during the questions stays. The later steps
+    /// use what was saved.
+    fn save(&mut self, change: impl FnOnce(&mut ConfigEditor)) -> Result<(), InitError> {
         if !self.prompter.can_ask {
             return Err(InitError::Skipped);
         }
         let mut editor = ConfigEditor::open(&self.ctx.config_file)?;
         change(&mut editor);
-        editor.save()?;
+        self.ctx.config = editor.save()?;
         self.checklist.pass("saved");
         Ok(())
     }

@@ -80,7 +80,7 @@ pub(super) async fn monitoring(
     let (backend, section) = (Backend::Monitoring(server), server.word());
     let is_in_file = setup
         .ctx
-        .sections()?
+        .config
         .monitoring()
         .any(|(name, _)| name == section);
     match configured(&setup.ctx, setup.context().unwrap_or_default(), server) {
@@ -157,8 +157,7 @@ fn nothing_found(inventory: &Inventory) -> &'static str {
 
 /// Tests a configured server, and offers to set it up again if that fails.
 async fn check(setup: &mut Setup, backend: Backend) -> Result<(), InitError> {
-    let sections = setup.ctx.sections()?;
-    let trial = Trial::run(setup, &backend, &setup.ctx.config, &sections).await;
+    let trial = Trial::run(setup, &backend, &setup.ctx.config).await;
     trial.report(setup);
     if !trial.works() && unless_skipped(repair(setup, backend).await)?.is_none() {
         setup.exit = setup.exit.max(Exit::Unreadable);
@@ -264,14 +263,14 @@ async fn test_and_save(
     {
         entry.set("contexts", Value::from_iter([context]));
     }
-    let (config, sections) = match entry.parse() {
+    let config = match entry.parse() {
         Ok(parsed) => parsed,
         Err(err) => {
             setup.reject(&err.to_string());
             return Ok(TestResult::Refused);
         }
     };
-    let trial = Trial::run(setup, &entry.backend, &config, &sections).await;
+    let trial = Trial::run(setup, &entry.backend, &config).await;
     match &trial.status.state {
         SourceState::Refused { why, .. } if !entry.has_login() => {
             setup.checklist.note(&format!("it needs a login: {why}"));

@@ -3,7 +3,7 @@
 use super::{Setup, address::title, steps};
 use crate::{
     cli::checklist::{TIMED_OUT, unless_timed_out},
-    config::{Config, ProxmoxConfig, Sections},
+    config::{Config, ProxmoxConfig},
     inventory::{Backend, Inventory, SourceId, SourceState, SourceStatus},
     runtime::{
         exit::Exit,
@@ -23,12 +23,7 @@ pub(super) struct Trial {
 
 impl Trial {
     /// Reads one server of a configuration, and contacts no other.
-    pub(super) async fn run(
-        setup: &Setup,
-        backend: &Backend,
-        config: &Config,
-        sections: &Sections,
-    ) -> Self {
+    pub(super) async fn run(setup: &Setup, backend: &Backend, config: &Config) -> Self {
         let mut ctx = setup.ctx.without_backends();
         let inventory = match backend {
             Backend::Argo(name) => {
@@ -49,9 +44,7 @@ impl Trial {
             }
             Backend::Monitoring(server) => {
                 let reader = setup.cluster.as_ref().and_then(Snapshot::reader);
-                let section = sections
-                    .monitoring()
-                    .find(|(name, _)| *name == server.word());
+                let section = config.monitoring().find(|(name, _)| *name == server.word());
                 match section {
                     Some((_, section)) => read_server(&ctx, reader, *server, section.clone()).await,
                     None => Inventory::new(),

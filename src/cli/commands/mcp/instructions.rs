@@ -32,7 +32,7 @@ pub(super) fn instructions(ctx: &Ctx) -> String {
     for rule in rules.into_iter().flatten() {
         text += &format!("\n- {rule}");
     }
-    for rule in ctx.command_rules().iter() {
+    for rule in &ctx.profile.command_rules {
         text += &format!("\n- {}: {}. {}.", rule.name, rule.rule, rule.instead);
     }
     Masked::printed(&text).into_string()

@@ -20,10 +20,7 @@ fn configured(ctx: &Ctx) -> Vec<(String, PathBuf)> {
             config::expand(Path::new(&git.checkout)),
         )
     });
-    let entries = ctx
-        .sections()
-        .into_iter()
-        .flat_map(|sections| sections.repository);
+    let entries = ctx.config.repository.iter();
     of_profile
         .into_iter()
         .chain(entries.map(|entry| (entry.url.clone(), entry.directory(&ctx.config_file))))

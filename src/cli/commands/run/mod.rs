@@ -115,7 +115,7 @@ async fn authorize(
     let (line, reason) = (&judgement.line, &judgement.why);
     let context = ctx.globals.context.as_deref().unwrap_or_default();
     let is_read_only = judgement.verdict == Verdict::Allowed && judgement.tier == Tier::Observe;
-    let broken = broken_rules(line, ctx.command_rules());
+    let broken = broken_rules(line, &ctx.profile.command_rules);
     // a dialog names them; these are the cases without one
     let name_rules = || {
         for rule in &broken {
@@ -279,7 +279,7 @@ async fn explain(args: &RunArgs, ctx: &Ctx, judgement: &Judgement) -> Exit {
         judgement.why = reason;
     }
     let judgement = &judgement;
-    let broken = broken_rules(&judgement.line, ctx.command_rules());
+    let broken = broken_rules(&judgement.line, &ctx.profile.command_rules);
     match args.output {
         Form::Json => print_json(judgement, impact.as_ref(), broken),
         Form::Text => print_text(judgement, impact.as_ref(), &broken),

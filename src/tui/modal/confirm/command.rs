@@ -14,7 +14,7 @@ use crate::{
         Work,
         command::{
             Assessment, BrokenRule, ClearedCommand, Judgement, TerminalUse, TypedCommand,
-            judge_line, judge_words, learnable, runs_freely,
+            broken_rules, judge_line, judge_words, learnable, runs_freely,
         },
     },
     tui::{
@@ -128,7 +128,7 @@ fn change_of(
         judgement,
         assessment,
     };
-    let broken = app.interactive.broken_rules(&command.judgement.line);
+    let broken = broken_rules(&command.judgement.line, &app.profile.command_rules);
     let context = &app.inventory.identity.context;
     let mut change = command.into_change(context, default_namespace(app), dry_run);
     for line in broken.iter().flat_map(BrokenRule::lines) {
@@ -143,7 +143,7 @@ fn change_of(
 
 /// Shows a notice, and after it the profile's rules that a line breaks. For the steps without a dialog.
 fn notify_with_rules(app: &mut App, notice: Option<String>, line: &str) {
-    let broken = app.interactive.broken_rules(line);
+    let broken = broken_rules(line, &app.profile.command_rules);
     let sentences = notice
         .into_iter()
         .chain(broken.iter().map(BrokenRule::describe));
@@ -243,7 +243,7 @@ fn review(app: &mut App, change: Change<TypedCommand>) {
         let can_be_approved = needs.can_be_approved
             && needs.confirmation
             && !app.requests.is_open()
-            && app.interactive.broken_rules(&judgement.line).is_empty();
+            && broken_rules(&judgement.line, &app.profile.command_rules).is_empty();
         let pattern = learnable(&judgement.line, &app.registry).filter(|_| can_be_approved);
         dialog.approval = pattern.map(|pattern| (pattern, false));
         dialog.id = edit::update::find_for_command(app, judgement).unwrap_or(dialog.id);

@@ -53,12 +53,19 @@ fn piped_manifests_can_be_read_twice() {
 }
 
 #[test]
-fn a_piped_configuration_is_refused_if_a_section_would_be_lost() {
+fn a_piped_configuration_loses_no_section() {
     let dump = folder(&[("pod.yaml", pod_yaml("web-0").as_bytes())]);
     let dump = dump.path().to_str().unwrap();
     let arguments = ["diagnose", "--config", "/dev/stdin", "--dump", dump];
     let printed = piped(&arguments, b"read-only = true\n");
     assert!(printed.contains("Read 1 object"), "{printed}");
     let printed = piped(&arguments, b"[prometheus]\nenabled = false\n");
-    assert!(printed.contains("cannot be read from a pipe"), "{printed}");
+    assert!(printed.contains("Read 1 object"), "{printed}");
+
+    let keys = ["keys", "--config", "/dev/stdin"];
+    let command = |key| format!("[[command]]\nname = 'Piped'\nkey = '{key}'\nrun = ['true']\n");
+    let printed = piped(&keys, command("f9").as_bytes());
+    assert!(printed.contains("Piped"), "{printed}");
+    let printed = piped(&keys, command("no such key").as_bytes());
+    assert!(printed.contains("/dev/stdin:3:7: field `key`"), "{printed}");
 }

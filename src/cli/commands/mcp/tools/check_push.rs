@@ -25,8 +25,7 @@ impl ReadTool for CheckPush {
         newly break, with file and line. Run it after editing manifests. Nothing is changed.";
 
     async fn run(self, call: &mut Call<'_>) -> Result<String, ToolError> {
-        let checkouts = checkouts_of(&call.ctx, call.shared.repo.clone())
-            .map_err(|err| ToolError::new(err, "Ask the user to run `redbutton config check`."))?;
+        let checkouts = checkouts_of(&call.ctx, call.shared.repo.clone());
         let dir = checkouts
             .explicit
             .clone()

@@ -44,8 +44,7 @@ impl ReadTool for ProposeFix {
     async fn run(self, call: &mut Call<'_>) -> Result<String, ToolError> {
         call.prefer(self.namespace);
         let object = call.find(&self.subject).await?;
-        let fixer = Fixer::new(&call.ctx, call.snapshot.reader(), call.shared.repo.clone())
-            .map_err(|err| ToolError::new(err, "Ask the user to run `redbutton config check`."))?;
+        let fixer = Fixer::new(&call.ctx, call.snapshot.reader(), call.shared.repo.clone());
         let proposal = match (self.cause.as_deref(), &self.values[..]) {
             (cause, []) => for_cause(call, &fixer, &object, cause).await?,
             (None, values) => {
