@@ -109,7 +109,7 @@ pub(crate) async fn run(
     let first_view = named.or(ctx.config.console.first_view.as_deref());
     let (mut app, writer) = views::restore(app, args, first_view, ctx, session.context());
     app.enable_type_ahead();
-    login::lend_terminal(ctx.logins(), ui.clone());
+    login::lend_terminal(&ctx.logins, ui.clone());
     let listener = requests::listen(ctx, &ui).await;
     let worker =
         worker::Worker::new(ctx.clone(), ui, session, runbooks).with_secrets(secrets.clone());

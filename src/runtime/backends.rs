@@ -55,7 +55,7 @@ pub(crate) fn follow(ctx: &Ctx, tx: &mpsc::Sender<Update>) -> JoinSet<()> {
                     proxmox::follow_within(
                         settings,
                         ctx.timeout(),
-                        ctx.argocd.host_reads,
+                        ctx.host_reads,
                         proxmox::FirstState::WithTheLists,
                         changed,
                         tx,
@@ -172,7 +172,6 @@ pub(crate) async fn argo_settings(
     config: &ArgoConfig,
 ) -> Result<ArgoSettings, CredentialsError> {
     ctx.argocd
-        .settings
         .get_or_try_init(&config.name, resolve_argo(config, ctx.timeout()))
         .await
 }

@@ -103,17 +103,12 @@ pub struct Ctx {
     /// date.
     pub guests_changed: watch::Sender<()>,
     /// Resolved connection settings of the Argo CD instances.
-    pub argocd: Connections,
+    pub argocd: OnceMap<ArgoSettings>,
     /// Resolved connection settings of the Proxmox VE installations.
     pub proxmox: OnceMap<ProxmoxSettings>,
-}
-
-/// The type of [`Ctx::argocd`]. [`Ctx`] is released and cannot gain a field, so this also holds the
-/// Kubernetes logins, with them the request time-out, and the settings that have no other place.
-#[derive(Clone, Debug, Default)]
-pub struct Connections {
-    pub(super) settings: OnceMap<ArgoSettings>,
-    logins: Logins,
+    /// The logins that all Kubernetes clients share.
+    pub(crate) logins: Logins,
+    /// What is left unread of the hosts of Proxmox VE.
     pub(super) host_reads: HostReads,
 }
 
@@ -162,13 +157,11 @@ impl Ctx {
             profile,
             paths,
             guests_changed: watch::Sender::new(()),
-            argocd: Connections {
-                settings: OnceMap::default(),
-                logins: Logins::attached(timeout.unwrap_or_default()),
-                host_reads: HostReads {
-                    no_disks: no_smart.then_some("no-smart is set under [proxmox-hosts]"),
-                    no_updates: None,
-                },
+            argocd: OnceMap::default(),
+            logins: Logins::attached(timeout.unwrap_or_default()),
+            host_reads: HostReads {
+                no_disks: no_smart.then_some("no-smart is set under [proxmox-hosts]"),
+                no_updates: None,
             },
             proxmox: OnceMap::default(),
         })
@@ -188,7 +181,9 @@ impl Ctx {
             config_text: Arc::default(),
             paths,
             guests_changed: watch::Sender::new(()),
-            argocd: Connections::default(),
+            argocd: OnceMap::default(),
+            logins: Logins::default(),
+            host_reads: HostReads::default(),
             proxmox: OnceMap::default(),
         })
     }
@@ -196,7 +191,7 @@ impl Ctx {
     /// Returns a context that reads no more of Proxmox VE's hosts than a command shows.
     pub(crate) fn showing(&self, shown: HostReads) -> Self {
         let mut ctx = self.clone();
-        let reads = &mut ctx.argocd.host_reads;
+        let reads = &mut ctx.host_reads;
         reads.no_disks = reads.no_disks.or(shown.no_disks);
         reads.no_updates = reads.no_updates.or(shown.no_updates);
         ctx
@@ -209,19 +204,14 @@ impl Ctx {
         ctx.config.argocd.clear();
         ctx.config.proxmox.clear();
         ctx.config.probe.clear();
-        ctx.argocd.settings = OnceMap::default();
+        ctx.argocd = OnceMap::default();
         ctx.proxmox = OnceMap::default();
         ctx
     }
 
-    /// Returns the logins that all Kubernetes clients share.
-    pub(crate) const fn logins(&self) -> &Logins {
-        &self.argocd.logins
-    }
-
     /// Returns the limit that all clients share.
     pub(crate) const fn timeout(&self) -> RequestTimeout {
-        self.logins().timeout()
+        self.logins.timeout()
     }
 
     /// Returns the time that a server has for one request. Without a limit, that is a month.

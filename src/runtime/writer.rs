@@ -161,7 +161,7 @@ pub async fn kube_writer(
         context: Some(context.to_owned()),
         ..kube_settings(ctx)
     };
-    let writer = KubeWriter::connect_with(&settings, ctx.logins()).await?;
+    let writer = KubeWriter::connect_with(&settings, &ctx.logins).await?;
     Ok(Box::new(writer.until(stop)))
 }
 

@@ -42,7 +42,7 @@ pub(crate) async fn refresh(
         context: Some(reader.context().into()),
         ..kube_settings(ctx)
     };
-    let reader = reader.reconnected(&settings, ctx.logins()).await?;
+    let reader = reader.reconnected(&settings, &ctx.logins).await?;
     *inventory = reader.refreshed(inventory, basis).await?;
     Ok(Some(reader))
 }

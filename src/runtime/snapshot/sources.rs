@@ -29,7 +29,7 @@ pub(crate) fn start_sources(
 ) -> Result<(Option<KubeSource>, JoinSet<()>), ConnectError> {
     let cluster = match kube::follow_with(
         kube_settings(ctx),
-        ctx.logins(),
+        &ctx.logins,
         tx.clone(),
         preview,
         mode,
