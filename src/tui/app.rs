@@ -40,7 +40,7 @@ use crate::{
     domain::{CompactSort, ObjectRef, Profile, Text, Time},
     insight::{
         alerts::Alerts,
-        incidents::SharedScan,
+        incidents::Scan,
         timeline::{ChangeKind, TimedChange, timeline},
     },
     inventory::Inventory,
@@ -525,7 +525,7 @@ impl App {
     }
 
     /// Stores the result of a scan.
-    pub(super) fn set_scan(&mut self, scan: SharedScan) {
+    pub(super) fn set_scan(&mut self, scan: Scan) {
         self.scans.found = Some(scan);
         self.link_alerts();
         self.derived.generation += 1;

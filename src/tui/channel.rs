@@ -23,7 +23,7 @@ use crate::{
     domain::{AppDetails, ObjectRef, Profile, Text, Time},
     insight::{
         evidence::EvidenceBundle,
-        incidents::{SharedScan, life::IncidentLog},
+        incidents::{Scan, life::IncidentLog},
         policy,
         timeline::TimedChange,
     },
@@ -336,7 +336,7 @@ pub enum Event {
     /// The choice to keep the volumes of the cluster, at first and whenever it changes.
     Keeping(Box<Keeping>),
     /// The result of [`Job::Scan`], and the time until the next may start.
-    Scanned(Box<SharedScan>, Duration),
+    Scanned(Box<Scan>, Duration),
     /// A change of the port-forward with this ID.
     Forward(u64, ForwardEvent),
     /// Another program requests a change.

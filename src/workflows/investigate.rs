@@ -10,7 +10,7 @@ use crate::{
             Conclusion, Description, DiagnosisInput, Reads, Runbooks, add_unread, conclusion_of,
             is_large, ready_logs, sampled_logs,
         },
-        incidents::{Cache, Scan, SharedScan},
+        incidents::{Cache, Scan},
     },
     runtime::{context::Ctx, fetcher::Batch, snapshot::Snapshot},
 };
@@ -47,7 +47,7 @@ impl Depth<'_> {
         self,
         cache: &mut Cache,
         input: &DiagnosisInput<'_>,
-        scan: &mut SharedScan,
+        scan: &mut Scan,
         count: usize,
     ) {
         if let Self::Wide(_) = self {
@@ -57,7 +57,7 @@ impl Depth<'_> {
         }
     }
 
-    fn batch(self, input: &DiagnosisInput<'_>, scan: &SharedScan) -> Batch {
+    fn batch(self, input: &DiagnosisInput<'_>, scan: &Scan) -> Batch {
         let (size, worst, namespace, workloads) = match self {
             Self::Quick(_) => (LogSize::Tail, QUICK_INCIDENTS, None, None),
             Self::Wide(_) => (
@@ -225,7 +225,7 @@ pub(crate) async fn scan(
         &mut scan,
         usize::MAX,
     );
-    // Without the cache, the diagnoses need not be copied.
+    // Without the cache, adding a trace copies no diagnosis.
     drop(cache);
     let fixer = Fixer::new(ctx, snapshot.reader(), None);
     if fixer.has_checkouts() {
@@ -253,5 +253,5 @@ pub(crate) async fn scan(
         &snapshot.inventory,
         snapshot.now,
     );
-    scan.into()
+    scan
 }

@@ -66,7 +66,7 @@ pub fn scan_of(read: &Dump) -> Scan {
 
 /// Returns the event that ends a scan.
 pub fn scanned(scan: Scan) -> Event {
-    Event::Scanned(Box::new(scan.into()), Duration::ZERO)
+    Event::Scanned(Box::new(scan), Duration::ZERO)
 }
 
 /// Applies an event, and returns the jobs that it causes. A change is planned again as the console

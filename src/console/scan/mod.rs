@@ -17,7 +17,7 @@ use crate::{
             Conclusion, DiagnosisInput, Reads, Runbooks, add_unread, conclusion_of, is_large,
             sampled_logs,
         },
-        incidents::{Cache, CpuShare, SharedScan, Slice},
+        incidents::{Cache, CpuShare, Scan, Slice},
     },
     inventory::Inventory,
     journal::History,
@@ -98,7 +98,7 @@ impl Scanner {
     }
 
     /// Runs a scan on its thread. Returns it with its CPU time.
-    async fn scan(&mut self, request: &Arc<ScanRequest>) -> (SharedScan, Duration) {
+    async fn scan(&mut self, request: &Arc<ScanRequest>) -> (Scan, Duration) {
         // If the task fails, only the logs remain: those of a dump cannot be read again.
         let spare = Self::new(self.evidence.logs.clone());
         let (mut scanner, request) = (std::mem::replace(self, spare), request.clone());
@@ -175,7 +175,7 @@ impl Scanner {
         input: &DiagnosisInput<'_>,
         request: &ScanRequest,
         slice: Option<Slice>,
-    ) -> SharedScan {
+    ) -> Scan {
         let mut scan = self.cache.scan_within(input, &request.also, slice);
         let worst = scan.incidents.iter().take(DESCRIBED_INCIDENTS);
         let shown = worst
@@ -199,7 +199,7 @@ impl Scanner {
     }
 
     /// Works out what a scan needs. An idle console plans nothing again.
-    fn plan(&mut self, input: &DiagnosisInput<'_>, scan: &SharedScan, on_screen: &[ObjectRef]) {
+    fn plan(&mut self, input: &DiagnosisInput<'_>, scan: &Scan, on_screen: &[ObjectRef]) {
         let on_screen = on_screen
             .iter()
             .filter_map(|subject| scan.diagnoses.get(subject));
@@ -226,7 +226,7 @@ impl Scanner {
 }
 
 /// Diagnoses objects in a copy of the inventory, so that looking at one opens no incident.
-fn add_unlisted(scan: &mut SharedScan, input: &DiagnosisInput<'_>, objects: Vec<Object>) {
+fn add_unlisted(scan: &mut Scan, input: &DiagnosisInput<'_>, objects: Vec<Object>) {
     for object in objects {
         let (subject, mut inventory) = (object.reference(), input.inventory.clone());
         inventory.put(object);
@@ -242,7 +242,7 @@ fn add_unlisted(scan: &mut SharedScan, input: &DiagnosisInput<'_>, objects: Vec<
 }
 
 /// Adds "known issue" to the diagnoses that are on the screen.
-fn add_history(scan: &mut SharedScan, request: &ScanRequest) {
+fn add_history(scan: &mut Scan, request: &ScanRequest) {
     for subject in &request.also {
         let began = scan
             .incident_of(subject)
@@ -337,7 +337,7 @@ pub(super) async fn run_scan(
             let answers = match tokio::time::timeout(wait, &mut fetching).await {
                 Ok(answers) => answers,
                 Err(_) => {
-                    let mut early = SharedScan {
+                    let mut early = Scan {
                         is_early: true,
                         ..scan.clone()
                     };

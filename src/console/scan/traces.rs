@@ -12,7 +12,7 @@ use super::ScanRequest;
 use crate::{
     domain::{ObjectRef, Text},
     fix::{Fixer, applications_of},
-    insight::{commits::GitTrace, diagnosis::Conclusion, incidents::SharedScan},
+    insight::{commits::GitTrace, diagnosis::Conclusion, incidents::Scan},
     inventory::Inventory,
     workflows::investigate::QUICK_INCIDENTS,
 };
@@ -62,7 +62,7 @@ impl Traces {
     /// Adds the known traces to a scan, and starts to read the others.
     pub(super) fn add_to(
         &mut self,
-        scan: &mut SharedScan,
+        scan: &mut Scan,
         request: &ScanRequest,
         fixer: impl FnOnce() -> Option<Fixer>,
     ) {

@@ -9,15 +9,15 @@ use std::{
 use super::{Cause, Diagnosis, Runbooks, review::Grounds};
 use crate::{domain::Time, insight::commits::GitTrace};
 
-/// A masked [`Diagnosis`] with the grounds of its causes, which the released type cannot hold.
+/// A masked [`Diagnosis`] with the unmasked grounds of its causes, which other programs do not get.
 #[derive(Clone, PartialEq)]
-pub(crate) struct Conclusion {
+pub struct Conclusion {
     pub(super) diagnosis: Diagnosis,
     pub(super) grounds: Vec<Grounds>,
     /// Whether it may lack all but the titles and the own evidence of its causes.
     pub is_brief: bool,
     /// What Git shows about its first cause, once that has been read.
-    pub trace: Option<Arc<GitTrace>>,
+    pub(crate) trace: Option<Arc<GitTrace>>,
 }
 
 impl Conclusion {

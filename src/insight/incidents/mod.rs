@@ -9,8 +9,8 @@ mod pacing;
 mod provider;
 mod reconcile;
 mod replicas;
+mod result;
 mod scan;
-mod shared_scan;
 #[cfg(test)]
 mod tests;
 mod types;
@@ -18,8 +18,8 @@ mod types;
 pub(crate) use cache::Cache;
 pub(crate) use coverage::coverage;
 pub(crate) use pacing::{CpuShare, Slice};
-pub use scan::{Scan, incident_of, survey, survey_with};
-pub use shared_scan::SharedScan;
+pub use result::Scan;
+pub use scan::{incident_of, survey, survey_with};
 #[cfg(test)]
 pub(crate) use tests::reconcile;
 pub use types::{Consequence, Incident, Severity};

@@ -119,7 +119,7 @@ mod tests {
             diagnosis::{
                 DiagnosisInput, Inputs, Memo, Runbooks, bundled_runbooks, recompute_delay,
             },
-            incidents::{Cache, SharedScan},
+            incidents::{Cache, Scan},
         },
         inventory::Inventory,
     };
@@ -184,7 +184,7 @@ mod tests {
 
         /// Scans with time for this many objects or namespaces. Returns the scan and the number of
         /// diagnoses.
-        fn scan(&mut self, steps: Option<u64>, also: &[ObjectRef]) -> (SharedScan, usize) {
+        fn scan(&mut self, steps: Option<u64>, also: &[ObjectRef]) -> (Scan, usize) {
             self.now += SignedDuration::from_secs(1);
             let readings = AtomicU64::new(0);
             let clock = move || Duration::from_millis(readings.fetch_add(1, Relaxed));

@@ -1,10 +1,10 @@
 //! Makes the diagnosis of one object agree with the list of incidents. The list knows more: an object
 //! may look healthy and still be what others fail for.
 
-use super::{Incident, SharedScan};
+use super::{Incident, Scan};
 use crate::insight::diagnosis::{Cause, Diagnosis, confidence};
 
-impl SharedScan {
+impl Scan {
     /// Puts the cause of the subject's incident first, or right after a confirmed cause of its own.
     pub(super) fn reconcile(&self, diagnosis: &mut Diagnosis) {
         let subject = &diagnosis.subject;

@@ -1,19 +1,15 @@
 //! Scans the cluster: checks every object, diagnoses those that fail, and merges equal causes into
 //! one incident.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    sync::Arc,
-};
+use std::{collections::BTreeSet, sync::Arc};
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use super::{Incident, SharedScan, Slice, cache::Cache, grouping::IncidentBuilder, replicas};
+use super::{Incident, Scan, Slice, cache::Cache, grouping::IncidentBuilder, replicas};
 use crate::{
-    domain::{LogKey, Object, ObjectRef, Time, WorkloadKind},
+    domain::{Object, ObjectRef, Time, WorkloadKind},
     insight::{
         Level,
-        capacity::Loss,
         diagnosis::{
             Conclusion, Description, Diagnosis, DiagnosisInput, Keep, causes, confidence, is_large,
             is_shipped, secret_path,
@@ -39,46 +35,6 @@ const FULLY_COVERED_KINDS: [&str; 5] = [
 /// A symptom with the diagnosis of its object.
 type Examined = (Option<Arc<Conclusion>>, Symptom);
 
-/// The result of a scan.
-#[derive(Clone, Debug, Default)]
-pub struct Scan {
-    /// Incidents, worst first.
-    pub incidents: Vec<Incident>,
-    /// The diagnosis of each object that has a symptom, a fault or a note, or that was explicitly
-    /// requested.
-    pub diagnoses: BTreeMap<ObjectRef, Diagnosis>,
-    /// The simulated effect of losing each node, if the simulation was run.
-    pub losses: Vec<Loss>,
-    /// Explicitly requested objects that are not, or no longer, in the inventory.
-    pub unknown: Vec<ObjectRef>,
-}
-
-pub(crate) fn wanted_logs<T>(
-    incidents: &[Incident],
-    diagnoses: &BTreeMap<ObjectRef, T>,
-    diagnosis: fn(&T) -> &Diagnosis,
-) -> Vec<LogKey> {
-    let leading = incidents
-        .iter()
-        .filter_map(|incident| diagnoses.get(&incident.subject))
-        .map(diagnosis);
-    let affected: FxHashSet<&ObjectRef> = incidents.iter().flat_map(Incident::held_up).collect();
-    let others = diagnoses
-        .values()
-        .map(diagnosis)
-        .filter(|diagnosis| !affected.contains(&diagnosis.subject));
-    let mut seen = FxHashSet::default();
-    let all = leading.chain(others).flat_map(|diagnosis| {
-        let mut containers = BTreeSet::new();
-        // replicas fail the same way, and their names differ only after the last dash
-        diagnosis.wanted.iter().filter(move |key| {
-            let workload = key.pod.rsplit_once('-').map_or(&*key.pod, |(stem, _)| stem);
-            containers.insert((&key.namespace, workload, &key.container, key.previous))
-        })
-    });
-    all.filter(|key| seen.insert(*key)).cloned().collect()
-}
-
 /// Returns the incident among `incidents` whose root is `object`, or else one that affects it. An
 /// alert that stands alone comes last.
 #[must_use]
@@ -101,14 +57,13 @@ pub fn survey(case: &DiagnosisInput<'_>) -> Scan {
 /// their own.
 #[must_use]
 pub fn survey_with(case: &DiagnosisInput<'_>, also: &[ObjectRef]) -> Scan {
-    let scan = Cache::default().scan(case, also);
-    scan.into()
+    Cache::default().scan(case, also)
 }
 
 impl Cache {
     /// Runs a scan that diagnoses only what changed since the previous one.
-    pub(crate) fn scan(&mut self, case: &DiagnosisInput<'_>, also: &[ObjectRef]) -> SharedScan {
-        SharedScan {
+    pub(crate) fn scan(&mut self, case: &DiagnosisInput<'_>, also: &[ObjectRef]) -> Scan {
+        Scan {
             losses: self.losses(case),
             ..self.scan_without_losses(case, also)
         }
@@ -121,7 +76,7 @@ impl Cache {
         case: &DiagnosisInput<'_>,
         also: &[ObjectRef],
         slice: Option<Slice>,
-    ) -> SharedScan {
+    ) -> Scan {
         self.description = match is_large(case.inventory) {
             true => Description::Brief,
             false => Description::Full,
@@ -137,7 +92,7 @@ impl Cache {
         &mut self,
         case: &DiagnosisInput<'_>,
         also: &[ObjectRef],
-    ) -> SharedScan {
+    ) -> Scan {
         let symptoms = symptom_subjects(case);
         self.follow_symptoms(&symptoms);
         if self.slice.is_some() {
@@ -150,7 +105,7 @@ impl Cache {
     }
 
     /// Scans only the objects that have a symptom. That shows most of what there is to read.
-    pub(crate) fn scan_symptoms(&mut self, case: &DiagnosisInput<'_>) -> SharedScan {
+    pub(crate) fn scan_symptoms(&mut self, case: &DiagnosisInput<'_>) -> Scan {
         let symptoms = symptom_subjects(case);
         self.follow_symptoms(&symptoms);
         let examined = self.examine_symptoms(case, symptoms);
@@ -178,8 +133,8 @@ impl Cache {
         case: &DiagnosisInput<'_>,
         examined: Vec<Examined>,
         also: &[ObjectRef],
-    ) -> SharedScan {
-        let mut out = SharedScan::default();
+    ) -> Scan {
+        let mut out = Scan::default();
         let mut builder = IncidentBuilder::new(
             case.inventory,
             examined.iter().map(|(_, symptom)| &symptom.object),

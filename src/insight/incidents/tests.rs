@@ -4,7 +4,7 @@ use std::{path::Path, sync::Arc};
 
 use serde_json::{Value, json};
 
-use super::{Cache, Incident, SharedScan};
+use super::{Cache, Incident, Scan};
 use crate::{
     domain::{LogKey, ObjectRef, Profile},
     insight::diagnosis::{
@@ -98,7 +98,7 @@ impl Cluster {
     }
 
     /// Returns a brief scan, and the number of diagnoses that it took.
-    fn scan(&self) -> (SharedScan, usize) {
+    fn scan(&self) -> (Scan, usize) {
         let mut cache = Cache::brief(Arc::default());
         (cache.scan_without_losses(&self.case(), &[]), cache.computed)
     }
@@ -194,7 +194,7 @@ fn a_subject_is_as_certain_as_its_incident() {
 fn assert_same_as_full_scan(path: &Path) {
     let cluster = Cluster::read(path);
     let case = cluster.case();
-    let outline = |scan: &SharedScan| {
+    let outline = |scan: &Scan| {
         let line = |incident: &Incident| {
             let Incident {
                 id,

@@ -63,7 +63,7 @@ fn scan(app: &mut App) {
         profile: &app.profile,
         now: app.now,
     });
-    apply(app, Event::Scanned(Box::new(scan.into()), Duration::ZERO));
+    apply(app, Event::Scanned(Box::new(scan), Duration::ZERO));
 }
 
 fn app_with_alerts() -> App {

@@ -4,7 +4,7 @@ use ratatui::text::{Line, Span};
 
 use crate::{
     domain::ObjectRef,
-    insight::incidents::SharedScan,
+    insight::incidents::Scan,
     text::{fit, fit_name, width as cells},
     tui::{
         app::{App, Screen},
@@ -25,7 +25,7 @@ pub(crate) fn blocked_objects(app: &App) -> Vec<&ObjectRef> {
     blocked_by(survey, &guide.subject)
 }
 
-fn blocked_by<'a>(survey: &'a SharedScan, subject: &ObjectRef) -> Vec<&'a ObjectRef> {
+fn blocked_by<'a>(survey: &'a Scan, subject: &ObjectRef) -> Vec<&'a ObjectRef> {
     let incident = survey.incident_of(subject);
     incident.map_or_else(Vec::new, |incident| incident.held_up().collect())
 }

@@ -9,7 +9,7 @@ use crate::{
     domain::{Freshness, Kind, ObjectRef, Time},
     insight::{
         diagnosis::{Conclusion, is_large},
-        incidents::SharedScan,
+        incidents::Scan,
         timeline::{TimedChange, suspect, timeline},
     },
     inventory::Inventory,
@@ -145,7 +145,7 @@ pub(crate) fn scan_if_due(app: &mut App) {
 }
 
 /// Applies the result of a scan.
-pub(crate) fn apply_scan(app: &mut App, mut scan: SharedScan, pause: Duration) {
+pub(crate) fn apply_scan(app: &mut App, mut scan: Scan, pause: Duration) {
     app.scans.running = false;
     app.scans.pause = pause;
     tracker::on_scan(app, &mut scan);

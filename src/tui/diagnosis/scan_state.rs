@@ -4,7 +4,7 @@ use std::{sync::Arc, time::Duration};
 
 use crate::{
     domain::{ObjectRef, Time},
-    insight::incidents::SharedScan,
+    insight::incidents::Scan,
     inventory::FiringAlerts,
 };
 
@@ -12,7 +12,7 @@ use crate::{
 #[derive(Default)]
 pub(crate) struct ScanState {
     /// Result of the last scan; `None` before the first one.
-    pub found: Option<SharedScan>,
+    pub found: Option<Scan>,
 
     /// Input of the last or the running scan.
     pub(super) last: Option<ScanInput>,

@@ -147,7 +147,7 @@ fn scanned(app: &mut App, is_broken: bool) {
         incidents: Vec::from_iter(is_broken.then_some(incident)),
         ..Scan::default()
     };
-    apply(app, Event::Scanned(Box::new(scan.into()), Duration::ZERO));
+    apply(app, Event::Scanned(Box::new(scan), Duration::ZERO));
 }
 
 fn press(app: &mut App, code: KeyCode) {

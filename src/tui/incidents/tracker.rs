@@ -5,7 +5,7 @@ use crate::{
     insight::{
         diagnosis::is_large,
         incidents::{
-            Incident, SharedScan,
+            Incident, Scan,
             life::{Bell, Ending, Episode, IncidentLog, MorningLine, lasting, morning},
         },
     },
@@ -122,7 +122,7 @@ pub(crate) fn before_scan(app: &mut App) {
         app.is_live() && !record.unanswered.iter().any(|part| part.is_pending());
 }
 
-pub(crate) fn on_scan(app: &mut App, scan: &mut SharedScan) {
+pub(crate) fn on_scan(app: &mut App, scan: &mut Scan) {
     let tracker = &mut app.incidents;
     let now = app.now;
     if !scan.is_early {

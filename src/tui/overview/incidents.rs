@@ -14,7 +14,7 @@ use crate::{
     insight::{
         capacity::Level,
         diagnosis::{MAX_SAMPLED_PODS, is_large},
-        incidents::{Incident, Severity, SharedScan},
+        incidents::{Incident, Scan, Severity},
         symptoms::Symptom,
     },
     inventory::Unanswered,
@@ -110,14 +110,14 @@ pub(in crate::tui) fn backlog(app: &App) -> Option<String> {
 /// Returns the incidents in the selected namespace, without the snoozed ones.
 pub(in crate::tui) fn incidents<'a>(
     app: &'a App,
-    survey: &'a SharedScan,
+    survey: &'a Scan,
 ) -> impl Iterator<Item = &'a Incident> {
     incidents_in(app, survey, app.namespace.as_deref())
 }
 
 fn incidents_in<'a>(
     app: &'a App,
-    survey: &'a SharedScan,
+    survey: &'a Scan,
     namespace: Option<&'a str>,
 ) -> impl Iterator<Item = &'a Incident> {
     let all = survey.incidents.iter();
@@ -250,7 +250,7 @@ struct Block<'a> {
 /// first: for whole titles and what they block, then advice, whole evidence, and a blank line between incidents.
 fn incident_lines(
     app: &App,
-    survey: &SharedScan,
+    survey: &Scan,
     (width, limit): (usize, usize),
     mut free_rows: usize,
 ) -> Vec<PaneLine> {
@@ -385,12 +385,7 @@ fn labelled(
 }
 
 /// Renders what an incident blocks, or else its evidence, and the certainty of its cause.
-fn details(
-    app: &App,
-    survey: &SharedScan,
-    incident: &Incident,
-    size: (usize, usize),
-) -> Vec<PaneLine> {
+fn details(app: &App, survey: &Scan, incident: &Incident, size: (usize, usize)) -> Vec<PaneLine> {
     let blocked = incident.holds_up_words();
     let owner = evidence_owner(survey, incident);
     let text = match (blocked.as_str(), &incident.evidence) {
@@ -433,7 +428,7 @@ fn with_alert_count(app: &App, incident: &Incident, text: String) -> String {
 
 /// Returns the name of the Kubernetes object that an incident's evidence is about, as a prefix.
 /// Empty if that is the incident's own object.
-fn evidence_owner(survey: &SharedScan, incident: &Incident) -> String {
+fn evidence_owner(survey: &Scan, incident: &Incident) -> String {
     let cause = survey
         .diagnoses
         .get(&incident.subject)
@@ -451,7 +446,7 @@ fn evidence_owner(survey: &SharedScan, incident: &Incident) -> String {
 }
 
 /// Renders the first step of the fix, in full.
-fn advice(app: &App, survey: &SharedScan, incident: &Incident, width: usize) -> Vec<PaneLine> {
+fn advice(app: &App, survey: &Scan, incident: &Incident, width: usize) -> Vec<PaneLine> {
     let diagnosis = survey.diagnoses.get(&incident.subject);
     let cause = diagnosis.and_then(|diagnosis| diagnosis.first());
     let Some(cause) = cause.filter(|cause| !cause.fix.summary.is_empty()) else {

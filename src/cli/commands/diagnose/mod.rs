@@ -291,7 +291,7 @@ async fn diagnose_all(
             let output = json!({
                 "unread": unread.clone().or_else(|| scope.record.summary()),
                 "incidents": found.iter().map(incident_json).collect::<Vec<_>>(),
-                "diagnoses": scan.diagnoses.values().filter(|diagnosis| diagnosis.fault).map(diagnosis_json).collect::<Vec<_>>(),
+                "diagnoses": scan.diagnoses.values().filter(|diagnosis| diagnosis.fault).map(|diagnosis| diagnosis_json(diagnosis)).collect::<Vec<_>>(),
                 "checked": scope.checked,
                 "not_checked": scope.not_checked,
                 "notes": scope.notes,

@@ -5,7 +5,7 @@ use serde::Serialize;
 use crate::{
     domain::{Kind, Time},
     insight::incidents::{
-        Scan, SharedScan,
+        Scan,
         life::{LineKind, MorningLine, morning},
     },
     runtime::{context::Ctx, incident_log, snapshot::Snapshot},
@@ -33,9 +33,9 @@ impl Morning {
         if inventory.has_cluster() && inventory.freshness(Kind::Pod).has_rows() {
             log.compare_without_volumes(inventory, since, *now);
         }
-        let mut present = SharedScan {
+        let mut present = Scan {
             incidents: scan.incidents.clone(),
-            ..SharedScan::default()
+            ..Scan::default()
         };
         log.follow(&mut present, (inventory, &ctx.profile), true, *now);
         log.conclude(&present, (inventory, &[]), false, *now);

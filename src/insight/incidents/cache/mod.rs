@@ -9,7 +9,7 @@ use std::sync::Arc;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::{
-    SharedScan, candidates,
+    Scan, candidates,
     pacing::{Slice, Turn},
     replicas,
 };
@@ -260,7 +260,7 @@ impl Cache {
     pub(crate) fn describe(
         &mut self,
         case: &DiagnosisInput<'_>,
-        scan: &mut SharedScan,
+        scan: &mut Scan,
         shown: &[ObjectRef],
     ) {
         for object in shown {

@@ -22,7 +22,7 @@ use crate::{
             reboot,
             status::{self, Status},
         },
-        incidents::shared_scan::SharedScan,
+        incidents::Scan,
         timeline::TimedChange,
         upgrades::node_update,
         volumes::{
@@ -409,7 +409,7 @@ impl IncidentLog {
     /// ending. Returns those episodes. Unless `can_wait`, one look has to do.
     pub(crate) fn conclude(
         &mut self,
-        scan: &SharedScan,
+        scan: &Scan,
         (inventory, actions): (&Inventory, &[TimedChange]),
         can_wait: bool,
         now: Time,

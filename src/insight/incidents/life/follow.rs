@@ -15,8 +15,8 @@ use crate::{
         alerts::Alerts,
         diagnosis::causes,
         incidents::{
+            Scan,
             grouping::{UNEXPLAINED, is_past},
-            shared_scan::SharedScan,
         },
     },
     inventory::Inventory,
@@ -151,7 +151,7 @@ impl IncidentLog {
     /// ordinary work. What a first scan finds has an unknown age, so it is neither held back nor announced.
     pub(crate) fn follow(
         &mut self,
-        scan: &mut SharedScan,
+        scan: &mut Scan,
         (inventory, profile): (&Inventory, &Profile),
         is_first: bool,
         now: Time,
@@ -197,7 +197,7 @@ impl IncidentLog {
     }
 
     /// Gives each incident the start of its episode, which its objects may have forgotten.
-    fn date(&self, scan: &mut SharedScan) {
+    fn date(&self, scan: &mut Scan) {
         let starts = BTreeMap::from_iter(self.open().map(|known| (&*known.id, known.began)));
         for incident in &mut scan.incidents {
             if let Some((since, began)) = incident.since.as_mut().zip(starts.get(&*incident.id)) {
@@ -294,7 +294,7 @@ impl IncidentLog {
     /// Returns the incidents of a scan, and takes the recovering ones and their alerts out of it.
     fn current(
         &mut self,
-        scan: &mut SharedScan,
+        scan: &mut Scan,
         inventory: &Inventory,
         profile: &Profile,
         now: Time,

@@ -6,7 +6,7 @@ use crate::{
     insight::{
         alerts::is_alert,
         diagnosis::{Cause, causes},
-        incidents::{grouping::is_past, shared_scan::SharedScan},
+        incidents::{Scan, grouping::is_past},
         timeline::TimedChange,
     },
     inventory::{Inventory, SourceState},
@@ -89,7 +89,7 @@ pub(crate) fn can_be_seen(inventory: &Inventory, episode: &Episode) -> bool {
 /// Whether Argo CD is still at work, or new pods may yet fail like their predecessors.
 pub(super) fn is_changing(
     inventory: &Inventory,
-    scan: &SharedScan,
+    scan: &Scan,
     episode: &Episode,
     now: Time,
 ) -> bool {

@@ -1,6 +1,5 @@
 //! Tests which log lines are quoted, and when a matching line counts as a cause.
 
-use redbutton::insight::incidents::SharedScan;
 use serde_json::{Value, json};
 
 use crate::common::cluster::{Cluster, ago};
@@ -61,7 +60,7 @@ fn a_missing_log_is_requested_and_not_reported_as_empty() {
             .title
             .ends_with("its log is not in the dump")
     );
-    assert_eq!(SharedScan::from(cluster.scan()).wanted().len(), 1);
+    assert_eq!(cluster.scan().wanted().len(), 1);
 }
 
 #[test]

@@ -30,7 +30,9 @@ pub(super) fn incidents(page: &mut Page, overview: &Overview<'_>) {
 }
 
 fn incident(page: &mut Page, incident: &Incident, overview: &Overview<'_>) {
-    let (diagnosis, now) = (overview.scan.diagnoses.get(&incident.subject), overview.now);
+    let conclusion = overview.scan.diagnoses.get(&incident.subject);
+    let diagnosis = conclusion.map(|conclusion| -> &Diagnosis { conclusion });
+    let now = overview.now;
     let (class, mark) = match incident.severity {
         Severity::Critical => ("incident critical", "✖"),
         Severity::Warning => ("incident warning", "▲"),

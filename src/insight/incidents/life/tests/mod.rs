@@ -10,7 +10,7 @@ use crate::{
     domain::{Profile, Time},
     insight::{
         diagnosis::{DiagnosisInput, Runbooks, bundled_runbooks},
-        incidents::{Cache, SharedScan},
+        incidents::{Cache, Scan},
     },
     inventory::Keeping,
     sources::dump::{self, Dump},
@@ -31,7 +31,7 @@ struct Day {
     bell: Bell,
     /// Each with its second.
     notices: Vec<(i64, String)>,
-    scan: SharedScan,
+    scan: Scan,
 }
 
 fn merge(object: &mut Value, patch: &Value) {
@@ -59,7 +59,7 @@ impl Day {
             log: IncidentLog::default(),
             bell: Bell::default(),
             notices: Vec::new(),
-            scan: SharedScan::default(),
+            scan: Scan::default(),
         };
         for name in ["shop", "kube-system"] {
             day.put("Namespace", name, json!({}));

@@ -1,8 +1,13 @@
-//! The result of a scan in the form that the console keeps.
+//! The result of a scan for incidents.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
-use super::{Incident, Scan, incident_of, scan::wanted_logs};
+use rustc_hash::FxHashSet;
+
+use super::{Incident, incident_of};
 use crate::{
     domain::{LogKey, ObjectRef, Time, distinct_by},
     insight::{
@@ -12,14 +17,15 @@ use crate::{
     },
 };
 
-/// A [`Scan`] that shares its diagnoses with the cache. Copying them takes megabytes on a large
-/// cluster, in every scan.
+/// The result of a scan. It shares its diagnoses with the cache, because copying them takes megabytes
+/// on a large cluster.
 #[derive(Clone, Debug, Default)]
-pub struct SharedScan {
+pub struct Scan {
     /// Incidents, worst first.
     pub incidents: Vec<Incident>,
-    /// A pod may have the diagnosis of a replica that fails in the same way.
-    pub(crate) diagnoses: BTreeMap<ObjectRef, Arc<Conclusion>>,
+    /// The diagnosis of each object that has a symptom, a fault or a note, or that was explicitly
+    /// requested. A pod may have the diagnosis of a replica that fails in the same way.
+    pub diagnoses: BTreeMap<ObjectRef, Arc<Conclusion>>,
     /// The simulated effect of losing each node, if the simulation was run.
     pub losses: Vec<Loss>,
     /// Explicitly requested objects that are not in the inventory.
@@ -34,12 +40,31 @@ pub struct SharedScan {
     pub undiagnosed: usize,
 }
 
-impl SharedScan {
+impl Scan {
     /// Returns the logs worth fetching: one for each container of a failing workload, worst
     /// incident first.
     #[must_use]
     pub fn wanted(&self) -> Vec<LogKey> {
-        wanted_logs(&self.incidents, &self.diagnoses, |found| found)
+        let leading = self
+            .incidents
+            .iter()
+            .filter_map(|incident| self.diagnoses.get(&incident.subject));
+        let affected: FxHashSet<&ObjectRef> =
+            self.incidents.iter().flat_map(Incident::held_up).collect();
+        let others = self
+            .diagnoses
+            .values()
+            .filter(|diagnosis| !affected.contains(&diagnosis.subject));
+        let mut seen = FxHashSet::default();
+        let all = leading.chain(others).flat_map(|diagnosis| {
+            let mut containers = BTreeSet::new();
+            // replicas fail the same way, and their names differ only after the last dash
+            diagnosis.wanted.iter().filter(move |key| {
+                let workload = key.pod.rsplit_once('-').map_or(&*key.pod, |(stem, _)| stem);
+                containers.insert((&key.namespace, workload, &key.container, key.previous))
+            })
+        });
+        all.filter(|key| seen.insert(*key)).cloned().collect()
     }
 
     /// Returns the diagnoses of the incidents, worst first. With a namespace, only of those that
@@ -116,34 +141,5 @@ impl SharedScan {
     #[must_use]
     pub fn incident_of(&self, object: &ObjectRef) -> Option<&Incident> {
         incident_of(&self.incidents, object)
-    }
-}
-
-impl From<Scan> for SharedScan {
-    fn from(scan: Scan) -> Self {
-        let diagnoses = scan.diagnoses.into_iter();
-        Self {
-            incidents: scan.incidents,
-            diagnoses: diagnoses
-                .map(|(at, found)| (at, Arc::new(found.into())))
-                .collect(),
-            losses: scan.losses,
-            unknown: scan.unknown,
-            ..Self::default()
-        }
-    }
-}
-
-impl From<SharedScan> for Scan {
-    fn from(scan: SharedScan) -> Self {
-        let diagnoses = scan.diagnoses.into_iter();
-        let diagnoses =
-            diagnoses.map(|(at, found)| (at, Arc::unwrap_or_clone(found).into_diagnosis()));
-        Self {
-            incidents: scan.incidents,
-            diagnoses: diagnoses.collect(),
-            losses: scan.losses,
-            unknown: scan.unknown,
-        }
     }
 }
