@@ -545,7 +545,7 @@ impl App {
             profile: &self.profile,
             nodes: &self.derived.totals.nodes,
             uncounted_pods: self.derived.totals.uncounted_pods,
-            losses: scan.map_or(&[], |scan| &scan.losses),
+            losses: scan.map(|scan| &scan.losses),
             namespaces: self.derived.totals.namespaces.as_ref(),
             containers: &[],
             pods_of: None,

@@ -1,14 +1,16 @@
 //! Simulates the loss of a node: which nodes its pods would move to, and which could not be
 //! scheduled.
 
+use std::collections::BTreeMap;
+
 use super::{
     Forecast, Level, Verdict,
     forecast::Scenario,
-    loss::Loss,
+    loss::LossOutcome,
     scheduler::{Simulation, Snapshot},
 };
 use crate::{
-    domain::{Freshness, Kind, Text, counted},
+    domain::{Freshness, Key, Kind, Text, counted},
     inventory::Inventory,
 };
 
@@ -53,6 +55,29 @@ impl Forecast {
         }
     }
 
+    fn outcome(&self) -> LossOutcome {
+        if !self.loss.stranded.is_empty() {
+            return LossOutcome::Stranded(self.loss.describe());
+        }
+        let is_uncertain = |pod: &Key| {
+            self.tight.iter().any(|(key, _)| key == pod)
+                || self
+                    .preemptions
+                    .iter()
+                    .any(|preemption| preemption.victim == *pod)
+        };
+        match self
+            .loss
+            .moves
+            .iter()
+            .filter(|(pod, _)| is_uncertain(pod))
+            .count()
+        {
+            0 => LossOutcome::Fits,
+            pods => LossOutcome::Tight(pods),
+        }
+    }
+
     /// Describes why the loss of a node is tight.
     pub(crate) fn describe_tight(&self) -> String {
         match self.preemptions.len() {
@@ -68,52 +93,36 @@ impl Forecast {
     }
 }
 
-/// Converts the forecasts to [`Loss`], which has no field for a verdict: a pod that is not certain
-/// to be scheduled gets an empty node name, and a loss that could not be checked is omitted.
-pub(crate) fn scan_losses(inventory: &Inventory) -> Vec<Loss> {
+/// Returns the outcome of losing each node, by its name. A loss that could not be checked is omitted.
+pub(crate) fn scan_losses(inventory: &Inventory) -> BTreeMap<Text, LossOutcome> {
     let forecasts = loss_forecasts(inventory).into_iter();
     let checked = forecasts.filter(|forecast| forecast.verdict() != Verdict::Unknown);
-    let losses = checked.map(
-        |Forecast {
-             mut loss,
-             tight,
-             preemptions,
-             ..
-         }| {
-            for (pod, node) in &mut loss.moves {
-                if tight.iter().any(|(key, _)| key == pod)
-                    || preemptions
-                        .iter()
-                        .any(|preemption| preemption.victim == *pod)
-                {
-                    *node = Text::default();
-                }
-            }
-            loss
-        },
-    );
-    losses.collect()
+    checked
+        .map(|forecast| (forecast.loss.node.clone(), forecast.outcome()))
+        .collect()
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::domain::Key;
-    use crate::insight::capacity::loss::Stranded;
+    use crate::insight::capacity::{
+        loss::{Loss, Stranded},
+        scheduler::{Obstacle, Refusal},
+    };
 
     #[test]
     fn loss_is_described_with_its_most_common_reason() {
-        let stranded = |machine: bool, reason: &str| Stranded {
+        let stranded = |machine: bool, refusal: Refusal| Stranded {
             pod: Key::new("a", "b"),
             machine,
-            why: reason.into(),
+            why: Obstacle::Refused(refusal),
         };
         let mut loss = Loss::default();
         assert_eq!(loss.describe(), "");
         loss.stranded = vec![
-            stranded(true, "not enough memory"),
-            stranded(true, "not enough memory"),
-            stranded(false, "taint gpu"),
+            stranded(true, Refusal::Resource("memory".into())),
+            stranded(true, Refusal::Resource("memory".into())),
+            stranded(false, Refusal::Taint("gpu".into())),
         ];
         assert_eq!(loss.describe(), "2 VMs, 1 pod (memory)");
     }

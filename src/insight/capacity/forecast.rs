@@ -7,7 +7,7 @@ use rustc_hash::FxHashSet;
 
 use super::{
     Loss, Stranded, not_modelled,
-    scheduler::{Incoming, Run, Scoring, Simulation, Snapshot, is_hotplug_pod, risks},
+    scheduler::{Incoming, Obstacle, Run, Scoring, Simulation, Snapshot, is_hotplug_pod, risks},
 };
 use crate::{
     domain::{CompactSort, Key, Pod, PodSpec, Text, Workload},
@@ -74,7 +74,7 @@ pub(crate) struct EvictedVm {
 pub(crate) enum PodPlacement<'a> {
     On(&'a Text),
     Tight(&'a str),
-    Nowhere(&'a str),
+    Nowhere(&'a Obstacle),
 }
 
 impl Forecast {
@@ -269,7 +269,7 @@ impl<'s, 'a> Scenario<'s, 'a> {
             bound_to_node: self.bound_to_node,
             ..Loss::default()
         };
-        let mut strand = |pod: &Pod, reason: String| {
+        let mut strand = |pod: &Pod, reason: Obstacle| {
             let machine = pod.meta.carries_machine();
             loss.stranded.push(Stranded {
                 pod: pod.meta.key.clone(),
@@ -301,7 +301,7 @@ impl<'s, 'a> Scenario<'s, 'a> {
                         blocker: Some(reason),
                         ..
                     },
-                ) => strand(new.pod, format!("cannot migrate: {reason}")),
+                ) => strand(new.pod, Obstacle::CannotMigrate(reason.to_string())),
                 Some(fate) if fate.stays_off() => {}
                 _ => {
                     let pods = std::iter::once(&new.pod).chain(new.followers());
@@ -319,7 +319,7 @@ impl<'s, 'a> Scenario<'s, 'a> {
             strand(
                 pod,
                 match preemptor(pod) {
-                    Some(by) => format!("preempted by {by}; {reason}"),
+                    Some(by) => Obstacle::Preempted(by.clone(), Box::new(reason)),
                     None => reason,
                 },
             );
@@ -331,10 +331,7 @@ impl<'s, 'a> Scenario<'s, 'a> {
         {
             strand(
                 lost.victim.pod,
-                format!(
-                    "preempted by {}, and not recreated elsewhere",
-                    lost.by.meta.key
-                ),
+                Obstacle::NotRecreated(lost.by.meta.key.clone()),
             );
         }
         Loss { moves, ..loss }

@@ -2,18 +2,26 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::scheduler::{Obstacle, Refusal, VOLUME_AFFINITY};
 use crate::domain::{Key, Text};
 
-/// Follows `PVC NAMESPACE/NAME` in the reason of a pod whose volume is not accessible from a node.
-pub(super) const VOLUME_AFFINITY: &str = ": volume node affinity";
+/// The summary of losing one node, as a scan keeps it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum LossOutcome {
+    /// Every pod is certain to get another node.
+    Fits,
+    /// This many pods are not certain to get one.
+    Tight(usize),
+    /// Some pods get none, as [`Loss::describe`] says.
+    Stranded(String),
+}
 
 /// The effect of losing one node.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Loss {
     /// The lost node.
     pub node: Text,
-    /// Pods that are rescheduled, with their new node. In a scan, the node name is empty for a pod
-    /// that is not certain to be scheduled.
+    /// Pods that are rescheduled, with their new node.
     pub moves: Vec<(Key, Text)>,
     /// Pods that cannot be rescheduled.
     pub stranded: Vec<Stranded>,
@@ -30,25 +38,10 @@ pub struct Stranded {
     /// Whether it runs a VM.
     pub machine: bool,
     /// The shortest accurate reason.
-    pub why: String,
-}
-
-impl Stranded {
-    /// Returns the PVC that keeps the pod on its node, if that is the reason.
-    fn pvc(&self) -> Option<&str> {
-        self.why.strip_prefix("PVC ")?.strip_suffix(VOLUME_AFFINITY)
-    }
+    pub why: Obstacle,
 }
 
 impl Loss {
-    /// Returns the number of pods in a scan's loss that are not certain to be scheduled.
-    pub(crate) fn tight_pods(&self) -> usize {
-        self.moves
-            .iter()
-            .filter(|(_, node)| node.is_empty())
-            .count()
-    }
-
     /// Describes the pods that cannot be scheduled, as in `2 VMs, 1 pod (memory)`. Empty if all
     /// can be.
     #[must_use]
@@ -76,17 +69,24 @@ impl Loss {
 
     /// Returns the reason that applies to the most pods, short enough for a narrow screen.
     fn main_reason(&self) -> Option<String> {
-        let mut reasons: BTreeMap<&str, usize> = BTreeMap::new();
-        for stranded in &self.stranded {
-            let reason = stranded.pvc().map_or(&*stranded.why, |_| VOLUME_AFFINITY);
-            *reasons.entry(reason).or_default() += 1;
+        let obstacles = || self.stranded.iter().map(|stranded| &stranded.why);
+        // All PVCs count as one reason, which loses a tie.
+        let mut groups: BTreeMap<Option<String>, Vec<&Obstacle>> = BTreeMap::new();
+        for obstacle in obstacles() {
+            let reason = obstacle.pvc().is_none().then(|| obstacle.to_string());
+            groups.entry(reason).or_default().push(obstacle);
         }
-        let (reason, _) = reasons.into_iter().max_by_key(|(_, count)| *count)?;
-        if reason != VOLUME_AFFINITY {
-            let reason = reason.strip_prefix("not enough ").unwrap_or(reason);
-            return reason.split(" or ").next().map(str::to_owned);
+        match groups.into_values().max_by_key(Vec::len)?.pop()? {
+            Obstacle::Refused(Refusal::Volume(_)) => {}
+            Obstacle::Refused(Refusal::Resource(name)) if &**name != "pods" => {
+                return Some(name.to_string());
+            }
+            other => return other.to_string().split(" or ").next().map(str::to_owned),
         }
-        let pvcs: BTreeSet<&str> = self.stranded.iter().filter_map(Stranded::pvc).collect();
+        let pvcs: BTreeSet<String> = obstacles()
+            .filter_map(Obstacle::pvc)
+            .map(Key::to_string)
+            .collect();
         let first = pvcs.first()?;
         Some(match pvcs.len() - 1 {
             0 => format!("PVC {first}{VOLUME_AFFINITY}"),
@@ -99,11 +99,11 @@ impl Loss {
 mod tests {
     use super::*;
 
-    fn described(reasons: &[&str]) -> String {
+    fn described(reasons: &[&Refusal]) -> String {
         let stranded = reasons.iter().map(|why| Stranded {
             pod: Key::default(),
             machine: false,
-            why: (*why).to_owned(),
+            why: Obstacle::Refused((*why).clone()),
         });
         let loss = Loss {
             stranded: stranded.collect(),
@@ -114,8 +114,8 @@ mod tests {
 
     #[test]
     fn pods_that_different_pvcs_keep_on_the_node_count_as_one_reason() {
-        let [a, b, c] = ["a", "b", "c"].map(|name| format!("PVC media/{name}{VOLUME_AFFINITY}"));
-        let memory = "not enough memory";
+        let [a, b, c] = ["a", "b", "c"].map(|name| Refusal::Volume(Key::new("media", name)));
+        let memory = &Refusal::Resource("memory".into());
         assert_eq!(
             described(&[memory, &b, &a, memory, &c]),
             "5 pods (PVC media/a and 2 more: volume node affinity)"

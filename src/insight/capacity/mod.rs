@@ -25,7 +25,7 @@ pub use drain::is_small;
 pub(crate) use drain::{loss_forecasts, scan_losses};
 pub use forecast::Forecast;
 pub(crate) use forecast::{PodPlacement, Verdict};
-pub use loss::{Loss, Stranded};
+pub use loss::{Loss, LossOutcome, Stranded};
 pub use namespaces::{NamespaceUse, namespaces};
 pub use node::{Cluster, NodeCapacity, Share, blade, cluster, nodes};
 pub(crate) use node::{PODS_LOADING, uncounted_pods};

@@ -87,8 +87,6 @@ pub struct Cluster {
     pub pods: (usize, i64),
     /// The worse of the CPU and memory levels.
     pub level: Level,
-    /// Whether all pods were known when this was computed.
-    pub complete: bool,
 }
 
 /// Returns the capacity of every node, ordered by name.
@@ -219,7 +217,6 @@ fn level(cpu: &Share, memory: &Share, (warning, critical): (f64, f64)) -> Level 
 pub fn cluster(inventory: &Inventory, profile: &Profile, nodes: &[NodeCapacity]) -> Cluster {
     let mut sum = Cluster {
         ready: (nodes.iter().filter(|node| node.ready).count(), nodes.len()),
-        complete: uncounted_pods(inventory).is_none(),
         ..Cluster::default()
     };
     for node in nodes {

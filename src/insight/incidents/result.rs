@@ -9,9 +9,9 @@ use rustc_hash::FxHashSet;
 
 use super::{Incident, incident_of};
 use crate::{
-    domain::{LogKey, ObjectRef, Time, distinct_by},
+    domain::{LogKey, ObjectRef, Text, Time, distinct_by},
     insight::{
-        capacity::Loss,
+        capacity::LossOutcome,
         commits::GitTrace,
         diagnosis::{Conclusion, Runbooks},
     },
@@ -27,7 +27,7 @@ pub struct Scan {
     /// requested. A pod may have the diagnosis of a replica that fails in the same way.
     pub diagnoses: BTreeMap<ObjectRef, Arc<Conclusion>>,
     /// The simulated effect of losing each node, if the simulation was run.
-    pub losses: Vec<Loss>,
+    pub losses: BTreeMap<Text, LossOutcome>,
     /// Explicitly requested objects that are not in the inventory.
     pub unknown: Vec<ObjectRef>,
     /// Whether some changes were left for a later scan.

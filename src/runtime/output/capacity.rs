@@ -379,7 +379,7 @@ pub(crate) fn loss(
         grid.row([
             if stranded.machine { "VM" } else { "" }.into(),
             stranded.pod.to_string(),
-            stranded.why.clone(),
+            stranded.why.to_string(),
         ]);
     }
     for (pod, reason) in forecast

@@ -5,8 +5,10 @@ use super::{
     trends::{load_basis_cell, load_cell},
 };
 use crate::{
-    domain::{CompactSort, Conditions, Kind, Node},
-    insight::capacity::{Forecast, Level, NodeCapacity, PODS_LOADING, Share, Verdict, is_small},
+    domain::{CompactSort, Conditions, Kind, Node, counted},
+    insight::capacity::{
+        Forecast, Level, LossOutcome, NodeCapacity, PODS_LOADING, Share, Verdict, is_small,
+    },
     text::bytes,
     tui::{
         detail::{builder::Lines, line::DetailLine},
@@ -123,20 +125,18 @@ pub(super) static NODES: TableSpec<Node> = TableSpec {
             .between(23, 29)
             .rank(6),
         ColumnSpec::<Node>::new("IF IT FAILS", |source, node| {
-            let name = node.meta.name();
-            match source.losses.iter().find(|loss| loss.node == *name) {
-                None if source.losses.is_empty() => Cell::text(""),
+            let Some(losses) = source.losses.filter(|losses| !losses.is_empty()) else {
+                return Cell::text("");
+            };
+            match losses.get(node.meta.name()) {
                 None => Cell::text("not checked"),
-                Some(loss) if !loss.stranded.is_empty() => {
-                    Cell::text(format!("no room for {}", loss.describe())).level(Level::Warning)
+                Some(LossOutcome::Fits) => Cell::text("fits on other nodes"),
+                Some(LossOutcome::Tight(pods)) => {
+                    Cell::text(format!("tight for {}", counted(*pods, "pod"))).level(Level::Warning)
                 }
-                Some(loss) => match loss.tight_pods() {
-                    0 => Cell::text("fits on other nodes"),
-                    pods => {
-                        Cell::text(format!("tight for {}", crate::domain::counted(pods, "pod")))
-                            .level(Level::Warning)
-                    }
-                },
+                Some(LossOutcome::Stranded(pods)) => {
+                    Cell::text(format!("no room for {pods}")).level(Level::Warning)
+                }
             }
         })
         .between(19, 60)
@@ -265,7 +265,7 @@ impl Lines<'_> {
         let stranded = loss
             .stranded
             .iter()
-            .map(|stranded| ("unschedulable", &stranded.pod, stranded.why.clone()));
+            .map(|stranded| ("unschedulable", &stranded.pod, stranded.why.to_string()));
         let tight = forecast
             .tight
             .iter()

@@ -8,7 +8,7 @@ use crate::{
     domain::{ObjectRef, Profile, Text, Time},
     insight::{
         alerts::LinkedAlert,
-        capacity::{Loss, NamespaceUse, NodeCapacity},
+        capacity::{LossOutcome, NamespaceUse, NodeCapacity},
         incidents::Incident,
         policy::Finding,
         symptoms::Symptom,
@@ -30,7 +30,7 @@ pub(crate) struct TableData<'a> {
     /// Why `nodes` lacks the requests of some pods.
     pub uncounted_pods: Option<&'static str>,
     /// The effect of losing each node, in node order. Nodes that were not simulated have no entry.
-    pub losses: &'a [Loss],
+    pub losses: Option<&'a BTreeMap<Text, LossOutcome>>,
     /// The sums of each namespace that runs pods, once they were computed for their table.
     pub namespaces: Option<&'a BTreeMap<Text, NamespaceUse>>,
     /// The rows of the table of containers, while it is being filled.
@@ -65,7 +65,7 @@ impl<'a> TableData<'a> {
             profile,
             nodes: &[],
             uncounted_pods: None,
-            losses: &[],
+            losses: None,
             namespaces: None,
             containers: &[],
             pods_of: None,

@@ -19,7 +19,7 @@ mod topology;
 pub(super) use guarantee::risks;
 pub(crate) use kubevirt::is_hotplug_pod;
 pub(super) use kubevirt::{KVM, SCHEDULABLE};
-pub(super) use refusal::Refusal;
+pub(super) use refusal::{Obstacle, Refusal, VOLUME_AFFINITY};
 pub(super) use request::Incoming;
 pub(crate) use schedule::Scoring;
 pub(super) use schedule::{Preempted, Run};

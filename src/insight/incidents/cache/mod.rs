@@ -4,7 +4,7 @@ mod catch_up;
 #[cfg(test)]
 mod tests;
 
-use std::sync::Arc;
+use std::{collections::BTreeMap, sync::Arc};
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
@@ -18,7 +18,7 @@ use crate::{
     insight::{
         Level,
         alerts::AlertIncidents,
-        capacity::{Loss, scan_losses},
+        capacity::{LossOutcome, scan_losses},
         diagnosis::{
             Conclusion, Description, DiagnosisInput, Inputs, Keep, Memo, Recording, Stamp,
             compacted, diagnose_sharing, recompute_delay,
@@ -97,7 +97,7 @@ struct NewSweep {
 
 #[derive(Debug)]
 struct CachedLosses {
-    losses: Vec<Loss>,
+    losses: BTreeMap<Text, LossOutcome>,
     /// The inventory's change counters: for what scheduling may read, and for cluster-scoped ones.
     versions: (u64, u64),
     at: Time,
@@ -401,7 +401,7 @@ impl Cache {
 
     /// Returns the simulated effect of losing each node. It is costly, because it reschedules every
     /// pod.
-    pub(super) fn losses(&mut self, case: &DiagnosisInput<'_>) -> Vec<Loss> {
+    pub(super) fn losses(&mut self, case: &DiagnosisInput<'_>) -> BTreeMap<Text, LossOutcome> {
         let may_matter = |kind| !matches!(kind, Some(Kind::Event | Kind::App));
         let versions = (
             case.inventory.changes_of(may_matter),

@@ -248,7 +248,7 @@ fn pod_impact(
                 {
                     plan.record(Predicted {
                         object: predicted.object,
-                        result: Prediction::StaysDown(Blocker::Unschedulable(reason.into())),
+                        result: Prediction::StaysDown(Blocker::Unschedulable(reason.to_string())),
                     })
                 }
                 _ => line,

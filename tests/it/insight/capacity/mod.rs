@@ -223,7 +223,10 @@ fn a_vm_requests_what_its_launcher_pod_will_request() {
 
 fn stranded_reasons(items: Vec<Value>) -> Vec<String> {
     let loss = Forecast::of_loss(&cluster(items), "n1").loss;
-    loss.stranded.into_iter().map(|pod| pod.why).collect()
+    loss.stranded
+        .into_iter()
+        .map(|pod| pod.why.to_string())
+        .collect()
 }
 
 #[test]

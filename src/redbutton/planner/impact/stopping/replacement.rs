@@ -50,7 +50,7 @@ pub(super) fn of(
         _ if pod.is_finished() => Prediction::Finished,
         (Some(blocker), _) => Prediction::StaysDown(blocker),
         (None, Some(PodPlacement::Nowhere(reason))) => {
-            Prediction::StaysDown(Blocker::Unschedulable(reason.into()))
+            Prediction::StaysDown(Blocker::Unschedulable(reason.to_string()))
         }
         (None, Some(PodPlacement::Tight(reason))) => Prediction::MayStayPending(reason.into()),
         (None, None)
@@ -125,7 +125,7 @@ pub(super) fn rollout_blocker(
         let forecast = placement::of_replacements(cx, alike);
         pods.iter()
             .find_map(|pod| match forecast.placement(&pod.meta.key)? {
-                PodPlacement::Nowhere(reason) => Some(Blocker::Unschedulable(reason.into())),
+                PodPlacement::Nowhere(reason) => Some(Blocker::Unschedulable(reason.to_string())),
                 PodPlacement::On(_) | PodPlacement::Tight(_) => None,
             })
     })
