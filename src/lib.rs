@@ -22,8 +22,7 @@
 //!
 //! Texts come from the cluster and may contain control characters: escape them before display.
 //!
-//! The modules that implement the console are hidden here. What earlier releases made public in
-//! them keeps working (docs/compatibility.md); ARCHITECTURE.md describes them.
+//! The modules that implement the console are hidden here. ARCHITECTURE.md describes them.
 // `pub` marks the released API.
 #![warn(unreachable_pub)]
 // Tests fail by panicking. Outside tests, all three lints are denied.
@@ -41,7 +40,6 @@ use {bit_vec as _, getrandom as _, once_cell as _};
 #[cfg_attr(doc, doc(hidden))]
 pub mod cli;
 mod cluster;
-mod compat;
 #[cfg_attr(doc, doc(hidden))]
 pub mod config;
 mod console;

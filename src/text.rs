@@ -14,7 +14,7 @@ use unicode_width::{UnicodeWidthChar, UnicodeWidthStr};
 use wildmatch::WildMatchPattern;
 
 use crate::domain::Time;
-pub use crate::domain::{bytes, seconds};
+pub(crate) use crate::domain::{bytes, seconds};
 pub(crate) use name::{fit_name, is_generated};
 
 /// Maximum number of bytes of a server's text to draw. Longer values can be read in the YAML view.
@@ -30,7 +30,7 @@ pub(crate) fn is_harmful(c: char) -> bool {
 
 /// Returns the text on one line, without any characters that a terminal would interpret.
 #[must_use]
-pub fn clean(text: &str) -> Cow<'_, str> {
+pub(crate) fn clean(text: &str) -> Cow<'_, str> {
     if text.len() <= MAX_TEXT_BYTES && (is_plain(text) || !text.chars().any(is_harmful)) {
         return Cow::Borrowed(text);
     }
@@ -170,7 +170,7 @@ pub(crate) fn pad(text: &str, cells: usize, right: bool) -> String {
 
 /// Wraps a text into lines of `cells` cells, at spaces if possible and anywhere otherwise.
 #[must_use]
-pub fn wrap(text: &str, cells: usize) -> Vec<String> {
+pub(crate) fn wrap(text: &str, cells: usize) -> Vec<String> {
     breaks(text, cells)
         .into_iter()
         .map(|range| text[range].to_owned())

@@ -1,5 +1,5 @@
 //! Checks the architecture from the source text: which layer may import which, which may do I/O or
-//! write to a server, that the program does not use `compat`, that `gitops` has no import cycle, that
+//! write to a server, that nothing is deprecated, that `gitops` has no import cycle, that
 //! some type names are unique, the size of folders, and that each dev-dependency is used.
 //!
 //! A layer is a folder or a file directly under `src`. Each check scans all layers except those that
@@ -40,7 +40,6 @@ const LAYERS: &[(&str, &[&str])] = &[
     ("console",    &["domain", "inventory", "insight", "journal", "gitops", "sources", "redbutton", "config", "lab", "tui", "runtime", "push_check", "fix", "workflows", "text_file"]),
     ("cli",        &["domain", "inventory", "insight", "journal", "gitops", "sources", "redbutton", "config", "lab", "tui", "runtime", "push_check", "fix", "workflows", "console", "text_file"]),
     ("cluster",    &["domain", "insight", "sources", "config", "runtime", "workflows"]),
-    ("compat",     &["domain", "inventory", "insight", "journal", "gitops", "sources", "redbutton", "config", "lab", "tui", "runtime", "console", "cli", "text_file", "par_map"]),
     ("lib",        &[]),
     ("main",       &["cli"]),
 ];
@@ -48,7 +47,7 @@ const LAYERS: &[(&str, &[&str])] = &[
 /// Layers that every layer may import, except the helpers themselves.
 const HELPERS: [&str; 3] = ["mask", "text", "yaml"];
 
-/// Names that only one type outside `compat` may have.
+/// Names that only one type may have.
 const UNIQUE_TYPE_NAMES: [&str; 3] = ["Change", "Evidence", "Progress"];
 
 /// Maximum number of files directly in one folder.
@@ -63,10 +62,6 @@ struct SourceFile {
     /// The code without comment lines and without its test module.
     code: String,
 }
-
-/// The only way to name `compat` outside it.
-static RELEASED_PATH: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"(?m)^pub use crate::compat::[^;]+;").unwrap());
 
 static SOURCES: LazyLock<Vec<SourceFile>> = LazyLock::new(|| {
     let paths = folders(&src()).into_iter().flat_map(|path| entries(&path));
@@ -105,23 +100,13 @@ impl SourceFile {
         &self.module[0]
     }
 
-    /// Returns the layer whose rules for I/O apply. A file in `compat` has those of the layer that
-    /// it is named after.
-    fn served_layer(&self) -> &str {
-        match self.module.as_slice() {
-            [layer, served, ..] if layer == "compat" => served,
-            _ => self.layer(),
-        }
-    }
-
-    /// Returns the absolute paths of everything that the code names through `crate::` or `super::`,
-    /// except what it re-exports from `compat`.
+    /// Returns the absolute paths of everything that the code names through `crate::` or `super::`.
     fn imports(&self) -> Vec<Vec<String>> {
         static START: LazyLock<Regex> =
             LazyLock::new(|| Regex::new(r"(?:^|[^:\w])((?:crate|super)::)").unwrap());
         let mut imports = Vec::new();
-        let code = RELEASED_PATH.replace_all(&self.code, "");
-        for start in START.captures_iter(&code) {
+        let code = &self.code;
+        for start in START.captures_iter(code) {
             let rest = &code[start.get(1).unwrap().start()..];
             parse_paths(rest, self.module.clone(), &mut imports);
         }
@@ -229,11 +214,9 @@ impl<'f> Resolver<'f> {
         }
     }
 
-    /// Returns the file that defines an item, and then the files through which `user` gets it.
-    /// Returns no file for an item of another crate.
-    fn route(&self, user: &SourceFile, reference: &Reference) -> Vec<&'f SourceFile> {
+    /// Returns the file that defines an item, or `None` for an item of another crate.
+    fn definition(&self, user: &SourceFile, reference: &Reference) -> Option<&'f SourceFile> {
         self.follow(user, reference, &mut Vec::new())
-            .unwrap_or_default()
     }
 
     fn follow<'r>(
@@ -241,7 +224,7 @@ impl<'f> Resolver<'f> {
         user: &SourceFile,
         reference: &Reference,
         followed: &mut Vec<&'r Binding>,
-    ) -> Option<Vec<&'f SourceFile>> {
+    ) -> Option<&'f SourceFile> {
         let Reference { path, is_call } = reference;
         let longest = path.len().saturating_sub(usize::from(*is_call));
         let (file, bindings) = (1..=longest)
@@ -249,7 +232,7 @@ impl<'f> Resolver<'f> {
             .find_map(|length| self.modules.get(&path[..length]))?;
         let inside = &path[file.module.len()..];
         let Some((name, members)) = inside.split_first() else {
-            return Some(vec![file]);
+            return Some(*file);
         };
         let sees_private = user.module.starts_with(&file.module);
         let visible = bindings
@@ -264,7 +247,7 @@ impl<'f> Resolver<'f> {
             .filter(|binding| binding.name == name)
             .find_map(|binding| {
                 let Some(target) = &binding.target else {
-                    return Some(vec![*file]);
+                    return Some(*file);
                 };
                 if followed
                     .iter()
@@ -277,9 +260,7 @@ impl<'f> Resolver<'f> {
                     path: [target, rest].concat(),
                     is_call: *is_call,
                 };
-                let mut route = self.follow(file, &next, followed)?;
-                route.push(file);
-                Some(route)
+                self.follow(file, &next, followed)
             })
     }
 }
@@ -348,7 +329,7 @@ fn folders(folder: &Path) -> Vec<PathBuf> {
 fn files_outside(exempt: &[&str]) -> impl Iterator<Item = &'static SourceFile> {
     SOURCES
         .iter()
-        .filter(|file| !exempt.contains(&file.served_layer()))
+        .filter(|file| !exempt.contains(&file.layer()))
 }
 
 /// Returns a line for each of `words` that is used outside the `exempt` layers.
@@ -400,28 +381,11 @@ fn layers_import_only_what_their_rule_allows() {
     assert_none(violations);
 }
 
-/// Returns a line for each use of `compat` outside it, and for each deprecated item there.
-fn compat_violations(files: &[SourceFile]) -> Vec<String> {
-    let resolver = Resolver::new(files);
-    let mut violations = Vec::new();
-    for file in files.iter().filter(|file| file.layer() != "compat") {
-        if file.code.contains("#[deprecated") {
-            violations.push(format!("{} has a deprecated item", file.path));
-        }
-        for reference in file.references(&RELEASED_PATH) {
-            let route = resolver.route(file, &reference);
-            if let Some(source) = route.iter().find(|step| step.layer() == "compat") {
-                let name = reference.path.last().unwrap();
-                violations.push(format!("{} uses {name} of {}", file.path, source.path));
-            }
-        }
-    }
-    violations
-}
-
 #[test]
-fn the_program_uses_nothing_from_compat() {
-    assert_none(compat_violations(&SOURCES));
+fn nothing_is_deprecated() {
+    let files = SOURCES.iter();
+    let files = files.filter(|file| file.code.contains("#[deprecated"));
+    assert_none(files.map(|file| format!("{} has a deprecated item", file.path)));
 }
 
 /// Returns a line for each import between the files of `layer` that is part of a cycle. A re-export
@@ -432,7 +396,7 @@ fn cyclic_imports(files: &[SourceFile], layer: &str) -> Vec<String> {
     let mut imports = BTreeSet::new();
     for file in files.iter().filter(|file| file.layer() == layer) {
         for reference in file.references(&re_export) {
-            if let Some(source) = resolver.route(file, &reference).first()
+            if let Some(source) = resolver.definition(file, &reference)
                 && source.path != file.path
                 && source.module != reference.path
             {
@@ -465,12 +429,12 @@ fn gitops_has_no_import_cycle() {
     assert_none(cyclic_imports(&SOURCES, "gitops"));
 }
 
-/// Returns the file of each type outside `compat` that is defined or imported under this name.
+/// Returns the file of each type that is defined or imported under this name.
 fn types_named<'f>(files: &'f [SourceFile], name: &str) -> Vec<&'f str> {
     let definition = format!(r"(struct|enum|trait|type) {name} ?[<({{;:=]| as {name}[,;}}]");
     let definition = Regex::new(&definition).unwrap();
-    let files = files.iter().filter(|file| file.layer() != "compat");
     files
+        .iter()
         .flat_map(|file| definition.find_iter(&file.code).map(|_| file.path.as_str()))
         .collect()
 }
@@ -508,7 +472,6 @@ fn no_subcommand_imports_another() {
 fn pure_layers_read_no_clock_and_do_no_io() {
     let impure = [
         "cli",
-        "compat",
         "config",
         "console",
         "fix",
@@ -600,7 +563,6 @@ fn the_gate_checks_the_glass_and_journals_an_intent_in_one_place() {
         "workflows",
         "console",
         "cli",
-        "compat",
     ];
     assert_eq!(
         users(".open_for(", &writers),
@@ -621,14 +583,6 @@ fn a_change_waits_in_one_loop() {
     let sleepers = files.filter(|file| file.code.contains("sleep("));
     let paths: Vec<&str> = sleepers.map(|file| file.path.as_str()).collect();
     assert_eq!(paths, ["redbutton/exec/wait.rs"]);
-}
-
-#[test]
-fn only_compat_carries_data_in_an_impact_line() {
-    let files = SOURCES.iter();
-    let users = files.filter(|file| file.code.contains(".compat_details"));
-    let paths: Vec<&str> = users.map(|file| file.path.as_str()).collect();
-    assert_eq!(paths, ["compat/redbutton/plan.rs"]);
 }
 
 #[test]
@@ -707,43 +661,6 @@ mod tests {
 }
 
 #[test]
-fn a_use_of_compat_is_found_behind_its_released_path() {
-    let violations = |code| {
-        compat_violations(&[
-            SourceFile::new(
-                "compat/tui.rs",
-                "use crate::tui::App;\npub use App as Old;\npub enum Msg {}\npub fn view() {}",
-            ),
-            SourceFile::new(
-                "tui/mod.rs",
-                "pub use crate::compat::tui::*;\npub use view::*;",
-            ),
-            SourceFile::new("tui/view.rs", "pub struct App;"),
-            SourceFile::new("tui/user.rs", code),
-        ])
-    };
-    for forbidden in [
-        "use crate::compat::tui::Msg;",
-        "pub(crate) use crate::compat::tui::Msg;",
-        "pub use crate::compat::tui::Msg;\nfn f(_: Msg) {}",
-        "use super::{App, Msg as Message};",
-        "use super::Old;",
-        "use super::*;\nfn f(_: Msg) {}",
-        "use crate::tui;\nfn f() { tui::view() }",
-        "#[deprecated]\npub fn f() {}",
-    ] {
-        assert!(!violations(forbidden).is_empty(), "{forbidden}");
-    }
-    for allowed in [
-        "pub use crate::compat::tui::{Msg, view};",
-        "use super::{App, view};",
-        "use super::*;\nstruct Msg;\nfn f(app: App) { app.view(\"Old\") }",
-    ] {
-        assert_none(violations(allowed));
-    }
-}
-
-#[test]
 fn a_cycle_is_found_through_re_exports() {
     let cycle = |code| {
         let files = [
@@ -761,12 +678,11 @@ fn a_cycle_is_found_through_re_exports() {
 }
 
 #[test]
-fn a_second_type_of_one_name_is_found_outside_compat() {
+fn a_second_type_of_one_name_is_found() {
     let files = [
         SourceFile::new("a.rs", "pub struct Change<T>(T);\nstruct ChangePlan;"),
         SourceFile::new("b.rs", "enum Change {}"),
         SourceFile::new("c.rs", "use crate::d::Edit as Change;"),
-        SourceFile::new("compat/a.rs", "pub type Change = u8;"),
     ];
     assert_eq!(types_named(&files, "Change"), ["a.rs", "b.rs", "c.rs"]);
 }

@@ -104,7 +104,7 @@ pub(super) async fn task_log(ctx: Ctx, id: u64, task: ObjectRef, ui: EventSender
             .await
             .map_err(|err| err.to_string())?;
         let mut lines = Lines::default();
-        proxmox::task_log_within(&settings, ctx.timeout(), &task.key.name, |part| {
+        proxmox::task_log(&settings, ctx.timeout(), &task.key.name, |part| {
             lines.push(part.as_bytes());
             let (ui, part) = (ui.clone(), std::mem::take(&mut lines.ready));
             async move { ui.send(Event::LogPart(id, part)).await.is_ok() }

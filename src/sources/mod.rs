@@ -14,3 +14,5 @@ mod resume;
 mod state_log;
 pub(crate) mod timeout;
 pub(crate) mod tls;
+
+pub use timeout::RequestTimeout;

@@ -19,7 +19,7 @@ const MIN_SILENCE: Duration = Duration::from_secs(10);
 
 /// The limit of `--request-timeout`, which all clients share.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct RequestTimeout(Duration);
+pub struct RequestTimeout(Duration);
 
 impl Default for RequestTimeout {
     fn default() -> Self {

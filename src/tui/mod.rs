@@ -41,7 +41,6 @@ mod user_commands;
 mod view;
 mod widgets;
 
-pub use crate::text::{bytes, clean, seconds, wrap};
 pub use app::{App, StartMode};
 pub(crate) use assistant::protocol::{
     AssistantReply, AssistantRequest, Disclosure, ModelSetup, OfferedModel, SavedDraft,

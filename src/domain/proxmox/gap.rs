@@ -101,7 +101,8 @@ impl PveGap {
 
 impl PveState {
     /// Whether the first round of details has been read or has failed.
-    pub(crate) fn is_complete(&self) -> bool {
+    #[must_use]
+    pub fn is_complete(&self) -> bool {
         !self
             .gaps
             .iter()

@@ -17,7 +17,6 @@ mod translate;
 mod watch;
 mod wire;
 
-pub use crate::compat::sources::kube::*;
 pub(crate) use client::kubeconfig::server_of;
 pub use client::kubeconfig::{
     ConnectError, KubeSettings, KubeconfigRef, context_name, contexts, pointer,

@@ -38,8 +38,8 @@ const MAX_HOLD: Duration = Duration::from_secs(2);
 
 /// When the first state is sent.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum FirstState {
-    /// It does not wait for slow parts: see [`PveState::is_complete`].
+pub enum FirstState {
+    /// It does not wait for slow parts: see `PveState::is_complete`.
     WithTheLists,
     /// Each of its details has been read or has failed.
     WhenComplete,
@@ -49,7 +49,7 @@ pub(crate) enum FirstState {
 ///
 /// A signal on `changed` means that a guest was modified. It starts a new poll immediately and
 /// cancels a running one, whose data about that guest would be out of date.
-pub(crate) async fn follow_within(
+pub async fn follow_within(
     settings: ProxmoxSettings,
     timeout: RequestTimeout,
     host_reads: HostReads,

@@ -23,18 +23,16 @@ mod translate;
 
 use std::time::Duration;
 
-pub use crate::compat::sources::proxmox::{follow, task_log};
 use crate::sources::timeout::{self, RequestTimeout};
 use client::Client;
 pub(crate) use client::PveError;
 pub use credentials::Credentials;
 pub(crate) use credentials::{Login, TicketError};
 pub(crate) use fields::{archive_path, describe_state, run_state, truthy};
-pub(crate) use follow::{FirstState, follow_within};
+pub use follow::{FirstState, follow_within};
 pub(crate) use response::{MAX_REPEATS, PveResponseError, data, is_dropped};
-pub(crate) use settings::HostReads;
-pub use settings::ProxmoxSettings;
-pub(crate) use task_log::task_log_within;
+pub use settings::{HostReads, ProxmoxSettings};
+pub use task_log::task_log;
 
 /// Returns the current state of the guest at an API path: `running`, `stopped, locked (backup)`, …
 pub(crate) async fn guest_state(

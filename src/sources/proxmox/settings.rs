@@ -28,7 +28,7 @@ impl ProxmoxSettings {
 
 /// The costly reads of a host that are left out, each with the reason. By default none is.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct HostReads {
+pub struct HostReads {
     /// Listing the disks runs smartctl on each, which may wake it.
     pub no_disks: Option<&'static str>,
     /// Listing the packages takes the host most of a second.

@@ -1,9 +1,14 @@
-//! Connection settings for the lab's Proxmox VE.
+//! Connects to the lab's Proxmox VE.
 
 use redbutton::{
+    inventory::{Inventory, Update},
     lab::{PveAccount, Running},
-    sources::proxmox::{Credentials, ProxmoxSettings},
+    sources::{
+        RequestTimeout,
+        proxmox::{self, Credentials, HostReads, ProxmoxSettings},
+    },
 };
+use tokio::sync::{mpsc, watch};
 
 /// Returns settings with the API token of `account`.
 pub fn settings(lab: &Running, account: PveAccount) -> ProxmoxSettings {
@@ -19,4 +24,28 @@ pub fn settings(lab: &Running, account: PveAccount) -> ProxmoxSettings {
         fingerprint: Some(fingerprint.into()),
         every: ProxmoxSettings::EVERY,
     }
+}
+
+/// Polls an installation as the console does by default.
+pub async fn follow(
+    settings: ProxmoxSettings,
+    changed: watch::Receiver<()>,
+    tx: mpsc::Sender<Update>,
+) {
+    let timeout = RequestTimeout::default();
+    proxmox::follow_within(
+        settings,
+        timeout,
+        HostReads::default(),
+        proxmox::FirstState::WithTheLists,
+        changed,
+        tx,
+    )
+    .await;
+}
+
+/// Whether the guests and their details have been read.
+pub fn is_loaded(inventory: &Inventory) -> bool {
+    let mut states = inventory.proxmox.values();
+    states.any(|state| state.is_complete())
 }

@@ -3,7 +3,7 @@
 
 use crate::support::{
     actions::{Operator, confirm},
-    proxmox::settings,
+    proxmox::{follow, is_loaded, settings},
 };
 mod failures;
 mod fixed_rows;
@@ -27,7 +27,10 @@ use redbutton::{
         operation::{GuestOperation, Operation},
         plan_operation,
     },
-    sources::proxmox::{self, Credentials, ProxmoxSettings},
+    sources::{
+        RequestTimeout,
+        proxmox::{self, Credentials, ProxmoxSettings},
+    },
 };
 use tokio::sync::mpsc;
 
@@ -44,19 +47,20 @@ async fn lab() -> lab::Running {
     .unwrap()
 }
 
-/// Polls the source until the inventory satisfies `condition`.
+/// Polls the source until the inventory satisfies `condition`, and lacks no details of what it has.
 async fn read_until(
     settings: &ProxmoxSettings,
     condition: impl Fn(&Inventory) -> bool,
 ) -> Inventory {
     let (tx, mut rx) = mpsc::channel(64);
     let changed = tokio::sync::watch::Sender::new(()).subscribe();
-    let task = tokio::spawn(proxmox::follow(settings.clone(), changed, tx));
+    let task = tokio::spawn(follow(settings.clone(), changed, tx));
     let mut inventory = Inventory::new();
     let reading = async {
         while let Some(update) = rx.recv().await {
             inventory.apply(update);
-            if condition(&inventory) {
+            let lacks_details = !inventory.proxmox.is_empty() && !is_loaded(&inventory);
+            if !lacks_details && condition(&inventory) {
                 break;
             }
         }
@@ -67,7 +71,7 @@ async fn read_until(
 }
 
 async fn read_once(settings: &ProxmoxSettings) -> Inventory {
-    read_until(settings, |inventory| !inventory.proxmox.is_empty()).await
+    read_until(settings, is_loaded).await
 }
 
 /// Returns the reason why the source is limited.
@@ -231,7 +235,7 @@ async fn a_guest_is_shut_down_and_started_and_the_list_is_up_to_date() {
         dry_run_of(&writer, &shutdown).await,
         DryRun::Refused(_)
     ));
-    let after = read_until(&settings, |inventory| !inventory.proxmox.is_empty()).await;
+    let after = read_until(&settings, is_loaded).await;
     assert_eq!(&*guest(&after, 210).status, "stopped");
     assert!(
         planned(
@@ -466,7 +470,7 @@ async fn a_task_log_is_read_to_the_last_line() {
     let state = inventory.proxmox.values().next().unwrap();
     let failed = state.tasks.iter().find(|task| task.failed()).unwrap();
     let mut log = String::new();
-    proxmox::task_log(&settings, &failed.upid, |part| {
+    proxmox::task_log(&settings, RequestTimeout::default(), &failed.upid, |part| {
         log.push_str(&part);
         std::future::ready(true)
     })

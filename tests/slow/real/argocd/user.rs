@@ -9,7 +9,7 @@ use redbutton::{
     redbutton::{
         ArgoWriter, DryRun, OperationPlan, Outcome, Writer, operation::Operation, plan_operation,
     },
-    sources::{argocd, kube},
+    sources::argocd,
 };
 use tokio::sync::mpsc;
 
@@ -19,7 +19,10 @@ use super::{
 };
 use crate::{
     real::cluster::until,
-    support::actions::{KubeUser, confirm},
+    support::{
+        actions::{KubeUser, confirm},
+        watch::watch_cluster,
+    },
 };
 
 pub struct User<'a> {
@@ -69,7 +72,7 @@ impl<'a> User<'a> {
             kube: KubeUser::connect(argo.cluster.folder.path(), "admin").await,
             inventory: Inventory::new(),
             updates,
-            _source: Box::new(kube::follow(settings, tx).unwrap()),
+            _source: Box::new(watch_cluster(settings, tx)),
         }
     }
 

@@ -9,7 +9,7 @@ use redbutton::{
     lab::{PveAccount, PveRelease, PveSetup},
     sources::{
         probe,
-        proxmox::{self, Credentials, ProxmoxSettings},
+        proxmox::{Credentials, ProxmoxSettings},
     },
 };
 use tokio::sync::{mpsc, watch};
@@ -18,7 +18,10 @@ use super::{
     lab, settings,
     wire::{authorization, http, send_request},
 };
-use crate::support::console::{Console, TIMEOUT};
+use crate::support::{
+    console::{Console, TIMEOUT},
+    proxmox::{follow, is_loaded},
+};
 
 /// Access to the Proxmox state and guests of a console.
 trait Guests {
@@ -49,7 +52,7 @@ pub fn start_console(settings: ProxmoxSettings) -> Console {
 fn start_console_with_changes(settings: ProxmoxSettings, changes: &watch::Sender<()>) -> Console {
     let changed = changes.subscribe();
     Console::spawn(SourceId::Proxmox("prox".into()), |tx| {
-        proxmox::follow(settings, changed, tx)
+        follow(settings, changed, tx)
     })
 }
 
@@ -57,7 +60,7 @@ fn start_console_with_changes(settings: ProxmoxSettings, changes: &watch::Sender
 async fn loaded_console(settings: ProxmoxSettings) -> Console {
     let mut console = start_console(settings);
     console
-        .wait_until("guests", |console| !console.inventory.proxmox.is_empty())
+        .wait_until("guests", |console| is_loaded(&console.inventory))
         .await;
     console
 }
@@ -308,7 +311,7 @@ async fn change_by_the_console_triggers_an_immediate_poll() {
     };
     let mut console = start_console_with_changes(hourly, &changes);
     console
-        .wait_until("guests", |console| !console.inventory.proxmox.is_empty())
+        .wait_until("guests", |console| is_loaded(&console.inventory))
         .await;
     assert_eq!(&*console.guest(210).status, "running");
     let (url, ..) = lab.pve(PveAccount::Console);

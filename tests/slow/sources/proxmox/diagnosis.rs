@@ -50,7 +50,7 @@ impl Seen {
         let mut console = start_console(settings(lab, account));
         let is_met = |console: &Console| {
             let mut states = console.inventory.proxmox.values();
-            states.any(|state| condition(state))
+            states.any(|state| state.is_complete() && condition(state))
         };
         console.wait_until("the state", is_met).await;
         Self {
