@@ -181,9 +181,8 @@ pub(crate) fn wrap(text: &str, cells: usize) -> Vec<String> {
 /// as much as fits and ends with `…`.
 pub(crate) fn wrap_within(text: &str, cells: usize, max_lines: usize) -> Vec<String> {
     let ranges = breaks(text, cells);
-    let last = max_lines
-        .checked_sub(1)
-        .filter(|_| ranges.len() > max_lines);
+    let last = if ranges.len() > max_lines { max_lines
+        .checked_sub(1) } else { None };
     let line = |(nth, range): (usize, Range<usize>)| {
         if Some(nth) == last {
             fit(&text[range.start..], cells.max(8))

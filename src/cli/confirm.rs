@@ -172,7 +172,7 @@ pub(super) async fn ask_and_plan_again<W: WorkKind>(
         return Ok(Reviewed::Superseded(work));
     }
     // without a question, the snapshot has only just been read
-    if let Some(snapshot) = snapshot.filter(|_| change.needs().confirmation) {
+    if change.needs().confirmation && let Some(snapshot) = snapshot {
         let ServerPlanner { reader, inputs, .. } = ServerPlanner::of(ctx, snapshot, rules);
         let current = replan::plan_again(ctx, reader, inputs, &change.work().to_work()).await?;
         if let Some(current) = change.superseded_by(current) {

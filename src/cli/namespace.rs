@@ -38,9 +38,8 @@ pub(super) fn resolve(ctx: &Ctx, snapshot: &Snapshot) -> Result<Option<String>, 
     if is_known {
         return Ok(Some(namespace));
     }
-    let unread = snapshot
-        .unread(&[Kind::Namespace])
-        .filter(|_| !inventory.is_dump());
+    let unread = if inventory.is_dump() { None } else { snapshot
+        .unread(&[Kind::Namespace]) };
     let reason = match (unread, snapshot.unread(&[Kind::Pod])) {
         (Some(reason), _) => format!("cannot tell whether namespace {namespace} exists: {reason}"),
         (None, Some(reason)) => format!("no namespace named {namespace} was found: {reason}"),

@@ -17,13 +17,12 @@ pub(super) fn install(
     mut options: Vec<String>,
 ) -> Result<PathBuf, HookError> {
     let globals = &ctx.globals;
-    for (flag, path) in [
+    if !globals.demo {
+for (flag, path) in [
         ("--config", &globals.config),
         ("--kubeconfig", &globals.kubeconfig),
         ("--dump", &globals.dump),
     ]
-    .into_iter()
-    .filter(|_| !globals.demo)
     {
         options.extend(
             path.iter()
@@ -31,6 +30,7 @@ pub(super) fn install(
                 .map(|path| format!("{flag}={}", path.display())),
         );
     }
+}
     for (flag, value) in [
         ("--context", &globals.context),
         ("--profile", &globals.profile),

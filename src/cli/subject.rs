@@ -287,9 +287,8 @@ async fn fetch(
         || inventory.is_listed(&subject.kind)
         || Kind::parse(&subject.kind)
             .is_some_and(|kind| *inventory.freshness(kind) == Freshness::NotInstalled);
-    let reader = snapshot
-        .reader()
-        .filter(|_| !is_settled && snapshot.unread(&[]).is_none());
+    let reader = if !is_settled && snapshot.unread(&[]).is_none() { snapshot
+        .reader() } else { None };
     let Some(reader) = reader else {
         return incomplete.map_or(Ok(()), Err);
     };
@@ -312,9 +311,7 @@ async fn fetch(
         snapshot.inventory.put(object);
     }
     // a 404 of the cluster says nothing about the applications of an Argo CD
-    incomplete
-        .filter(|_| kind.name == Kind::App.as_str())
-        .map_or(Ok(()), Err)
+match incomplete { Some(reason) if kind.name == Kind::App.as_str() => Err(reason), _ => Ok(()), }
 }
 
 /// Requests the objects with a name, in one namespace or in all.

@@ -74,7 +74,7 @@ impl MonitoringConfig {
         }
         // any cluster can define the Route, and any context has a token
         let crosses_clusters = self.cluster_token == self.url.is_some();
-        if let Some((key, _)) = first.filter(|_| crosses_clusters && self.contexts.is_empty()) {
+        if crosses_clusters && self.contexts.is_empty() && let Some((key, _)) = first {
             let why = "expected `contexts` too, so that credentials for one cluster are not sent to another";
             return invalid(key, why);
         }

@@ -42,7 +42,8 @@ impl Quantity {
     /// Parses an amount of CPU. A multiple such as `500M` or `4Gi` is a mistake and gives `None`.
     pub(crate) fn cores_from(text: &str) -> Option<Self> {
         let is_multiple = text.ends_with(['k', 'M', 'G', 'T', 'P', 'E', 'i']);
-        text.parse().ok().filter(|_| !is_multiple)
+        if is_multiple { return None; }
+text.parse().ok()
     }
 
     /// Returns the amount in units of 10⁻⁹.

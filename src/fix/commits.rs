@@ -94,10 +94,12 @@ impl Fixer {
         index: usize,
     ) -> Arc<GitTrace> {
         let mut trace = GitTrace::default();
-        let Some(cause) = diagnosis
+        if !diagnosis.fault || !self.has_checkouts() {
+            return trace.into();
+        }
+let Some(cause) = diagnosis
             .causes
             .get(index)
-            .filter(|_| diagnosis.fault && self.has_checkouts())
         else {
             return trace.into();
         };

@@ -231,9 +231,7 @@ impl Fixer {
                 Err(err) => refusal = refusal.or(Some(err)),
             }
         }
-        refusal
-            .filter(|_| admitted.is_empty())
-            .map_or(Ok(admitted), Err)
+match refusal { Some(err) if admitted.is_empty() => Err(err), _ => Ok(admitted), }
     }
 
     /// Proposes given field values for an object, or for the workload that generates it.

@@ -237,9 +237,9 @@ fn crash(status: &ContainerStatus) -> Option<(&Text, &Text, i32, &Text)> {
         ContainerState::Terminated(_) => true,
         ContainerState::Running(_) | ContainerState::Unknown => false,
     };
-    let end = status
-        .last_termination()
-        .filter(|_| is_down && status.restarts >= RECURRING_COUNT)?;
+    if !is_down || status.restarts < RECURRING_COUNT { return None; }
+let end = status
+        .last_termination()?;
     Some((&status.image_id, &end.reason, end.exit_code, &end.message))
 }
 

@@ -196,7 +196,10 @@ impl Indexes {
     }
 
     fn update_totals(&mut self, pod: &Pod, present: bool) {
-        let Some(node) = pod.node.as_ref().filter(|_| !pod.is_finished()) else {
+        if pod.is_finished() {
+            return;
+        }
+let Some(node) = pod.node.as_ref() else {
             return;
         };
         let sums = Arc::make_mut(&mut self.asked_by_node);

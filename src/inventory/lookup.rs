@@ -201,11 +201,11 @@ impl Inventory {
             "DaemonSet",
             "Job",
         ];
-        match controller_of(object, &pod_controllers).filter(|_| &*object.kind == "Pod") {
-            Some(controller) => {
+        match controller_of(object, &pod_controllers) {
+            Some(controller) if &*object.kind == "Pod" => {
                 controller_of(&controller, &["Deployment", "CronJob"]).unwrap_or(controller)
             }
-            None => object.clone(),
+            _ => object.clone(),
         }
     }
 

@@ -119,7 +119,7 @@ pub(super) fn listed_password(content: &str) -> Option<&str> {
         let is_port = port == "*" || port.parse::<u16>().is_ok_and(|port| port >= 1000);
         let is_address = database.len() <= 4 && u16::from_str_radix(user, 16).is_ok();
         let is_name = |field: &&str| !field.contains([' ', '"', '=']);
-        next().filter(|_| is_port && !is_address && [host, database, user].iter().all(is_name))
+        if is_port && !is_address && [host, database, user].iter().all(is_name) { next() } else { None }
     };
     let user_list = || {
         let (user, rest) = content.strip_prefix('"')?.split_once('"')?;

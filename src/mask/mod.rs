@@ -65,7 +65,8 @@ pub(crate) fn sanitize_keeping_writers(object: &mut Value) {
         let owned = ["f:replicas", "f:template"].into_iter();
         let owned = owned.filter(|field| entry["fieldsV1"]["f:spec"].get(field).is_some());
         let owned: Map<String, Value> = owned.map(|field| (field.into(), json!({}))).collect();
-        let mut entry = entry.as_object().filter(|_| !owned.is_empty())?.clone();
+        if owned.is_empty() { return None; }
+let mut entry = entry.as_object()?.clone();
         entry.insert("fieldsV1".into(), json!({"f:spec": owned}));
         Some(Value::Object(entry))
     });

@@ -61,9 +61,8 @@ fn token(text: &str, start: usize, is_key: bool, has_spaces: bool) -> (Range<usi
     };
     let rest = &text[start..];
     // The braces of `${TOKEN}` do not close the map.
-    let reference = rest
-        .find(['}', ')', '\n'])
-        .filter(|_| rest.starts_with('$'));
+    let reference = if rest.starts_with('$') { rest
+        .find(['}', ')', '\n']) } else { None };
     let end = rest.char_indices().skip(1).find(|(_, c)| is_end(*c));
     let end = end.map_or(rest.len(), |(at, _)| at);
     let closes = reference == Some(end) && rest[..end].contains(['{', '(']);

@@ -260,7 +260,7 @@ fn prints_bare_secret(command: &str) -> bool {
     let starts = SELECTORS.iter().filter_map(|part| command.find(part));
     // Any filter can remove the `data:` above a value.
     let prints_values = is_secret && (command.contains("yaml") || command.contains("json"));
-    let pipe = command.find('|').filter(|_| prints_values);
+    let pipe = if prints_values { command.find('|') } else { None };
     let Some(start) = starts.chain(pipe).min() else {
         return false;
     };

@@ -70,9 +70,8 @@ fn mask_between<'a>(text: &'a str, delimiters: &[char]) -> Cow<'a, str> {
         };
         let content = content.strip_prefix("- ").unwrap_or(content).trim_start();
         // A mask in the name of a key would be applied to a cluster.
-        let key_name = content
-            .strip_prefix("key: ")
-            .filter(|_| reference.is_some());
+        let key_name = if reference.is_some() { content
+            .strip_prefix("key: ") } else { None };
         let content = key_name.unwrap_or(content);
         let start = end + part.len() - content.len();
         let secrets = secrets_in_message(content).into_iter();

@@ -90,12 +90,12 @@ impl Structure {
         let column = line::column(line);
         let content = &line[column..];
         if let Some(quotes) = self.quotes {
-            self.quotes = self.quotes.filter(|_| !content.contains(quotes));
+if content.contains(quotes) { self.quotes = None; }
             return content.split(quotes).take(1).collect();
         }
         if content.is_empty() {
             self.table = None;
-            self.section = self.section.filter(|_| self.reads_file());
+if !self.reads_file() { self.section = None; }
             return Vec::new();
         }
         let dash = line::dash(&line[..column]);
@@ -106,7 +106,7 @@ impl Structure {
         if content.starts_with('#') || !content.contains(char::is_alphanumeric) {
             return Vec::new();
         }
-        if let Some(table) = Table::with_header(content).filter(|_| self.table.is_none()) {
+        if self.table.is_none() && let Some(table) = Table::with_header(content) {
             self.table = Some(table);
             return Vec::new();
         }
@@ -125,7 +125,7 @@ impl Structure {
         while let Some((_, _, nesting)) = self.open.pop_if(|(at, _, nesting)| {
             column < *at || (column == *at && !(is_item && *nesting == Nesting::Brackets))
         }) {
-            self.section = self.section.filter(|_| nesting != Nesting::File);
+if nesting == Nesting::File { self.section = None; }
         }
     }
 
@@ -149,7 +149,7 @@ impl Structure {
     fn read<'a>(&mut self, column: usize, content: &'a str, is_item: bool) -> Vec<&'a str> {
         let previous = self.previous.take();
         let is_top = matches!(self.nesting(), None | Some(Nesting::File));
-        if let Some(name) = line::section(content).filter(|_| is_top && !is_item) {
+        if is_top && !is_item && let Some(name) = line::section(content) {
             self.section = None;
             self.section = Some(child(self.parent(), name));
             return Vec::new();
@@ -191,9 +191,9 @@ impl Structure {
             return parts(content, parent);
         }
         let is_value = !is_top || is_item || !item.contains([' ', '\t']);
-        let secret = line::listed_password(content)
-            .or_else(|| parent.item().secret(item).filter(|_| is_value))
-            .or_else(|| self.directive(column, content));
+let mut secret = line::listed_password(content);
+if is_value { secret = secret.or_else(|| parent.item().secret(item)); }
+let secret = secret.or_else(|| self.directive(column, content));
         secret.into_iter().collect()
     }
 
@@ -202,12 +202,11 @@ impl Structure {
         let Entry { key, value, .. } = entry;
         let parent = self.parent();
         let is = |word: &str| key.eq_ignore_ascii_case(word);
-        let named = name.filter(|_| is("value"));
+        let named = if is("value") { name } else { None };
         let field = named.unwrap_or_else(|| child(parent, key));
-        let name = match is("name") || is("key") {
-            true => Some(child(Field::default(), scalar(value))).filter(|name| !name.is_plain()),
-            false => name.filter(|_| named.is_none()),
-        };
+let name = if is("name") || is("key") {
+Some(child(Field::default(), scalar(value))).filter(|name| !name.is_plain())
+} else if named.is_none() { name } else { None };
         self.previous = name.map(|name| Previous::Name(name, at)).or(self.previous);
         let is_secret = field.value == Sensitivity::Secret;
         let is_sentence = key.contains(' ') && entry.separator.contains(':') && parent.is_plain();
@@ -242,8 +241,8 @@ impl Structure {
     ) -> Vec<&'a str> {
         let is_secret = field.value == Sensitivity::Secret;
         for quotes in ["\"\"\"", "'''"] {
-            if let Some(start) = entry.value.strip_prefix(quotes).filter(|_| is_secret) {
-                self.quotes = Some(quotes).filter(|_| !start.contains(quotes));
+            if is_secret && let Some(start) = entry.value.strip_prefix(quotes) {
+self.quotes = (!start.contains(quotes)).then_some(quotes);
                 return start.split(quotes).take(1).collect();
             }
         }

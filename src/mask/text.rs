@@ -108,7 +108,7 @@ fn find(
         };
         let is_named = matches!(rule, Rule::Assignment | Rule::Named);
         for groups in regex.captures_iter(text.as_bytes()) {
-            let name = groups.get(1).filter(|_| is_named);
+            let name = if is_named { groups.get(1) } else { None };
             let name = name.and_then(|name| text.get(name.range()));
             let secrets = match (rule, groups.get(1).zip(groups.get(2))) {
                 (Rule::Assignment, Some((name, separator))) => {

@@ -50,9 +50,9 @@ pub(super) fn string(text: &str, start: usize, name: &str) -> Option<Range<usize
 
 /// Returns the secret that starts at `start` as the text of an XML element.
 pub(super) fn element(text: &str, start: usize, name: &str) -> Option<Range<usize>> {
-    let rest = text
-        .get(start..)
-        .filter(|_| Signs::of(name).has_name())?
+    if !Signs::of(name).has_name() { return None; }
+let rest = text
+        .get(start..)?
         .trim_start();
     let value = match rest.strip_prefix("<![CDATA[") {
         Some(data) => data.split_once("]]>")?.0,
@@ -134,8 +134,9 @@ fn assigned_scalar(
     }
     // Python marks bytes and raw strings.
     let has_marker = rest.starts_with(['b', 'r']) && separator.ends_with(' ');
-    let marked = || quoted(text, start + 1).filter(|_| has_marker);
-    let range = match quoted(text, start).or_else(marked) {
+let mut in_quotes = quoted(text, start);
+if has_marker { in_quotes = in_quotes.or_else(|| quoted(text, start + 1)); }
+let range = match in_quotes {
         Some(range) => range,
         None if rest.starts_with('=') || rest.starts_with("{{") || rest.starts_with("${{") => {
             return None;

@@ -97,7 +97,7 @@ impl Checker {
                         ),
                     };
                 defect.message = format!("{}, and {reason} {}", defect.message, option.flag());
-                if let Some(builds) = diff.apps[at].builds.as_mut().filter(|_| is_certain) {
+                if is_certain && let Some(builds) = diff.apps[at].builds.as_mut() {
                     builds.after = Err(BuildError::Fails(defect));
                     break;
                 }

@@ -47,7 +47,10 @@ impl Checker {
         syncs: &Syncs,
         future: &Inventory,
     ) -> Vec<ObjectResult> {
-        let Some(after) = pod_of(it.after).filter(|_| !is_custom(it.after) || it.sync.is_live)
+        if is_custom(it.after) && !it.sync.is_live {
+            return Vec::new();
+        }
+let Some(after) = pod_of(it.after)
         else {
             return Vec::new();
         };
@@ -70,12 +73,9 @@ impl Checker {
         if has_sccs {
             results.push(self.scc(it, &mut trials, &grants, future).await);
         }
-        let awaited = syncs
-            .changed_in(within, &PREREQUISITES)
-            .map(|it| it.after)
-            .chain(grants.iter().copied().filter(|_| has_sccs))
-            .next()
-            .map(kind);
+let mut prerequisite = syncs.changed_in(within, &PREREQUISITES).map(|changed| changed.after).next();
+if has_sccs { prerequisite = prerequisite.or(grants.first().copied()); }
+let awaited = prerequisite.map(kind);
         let on_server = match awaited.or(self.lacks_namespace(within).then_some("Namespace")) {
             Some(kind) => it.result(
                 CheckKind::PodDryRun,

@@ -62,7 +62,8 @@ pub(crate) const DEMO_CHECKOUT_ONLY: &str =
 impl Globals {
     /// The temporary directory of `--demo`, which has its configuration file.
     pub(crate) fn demo_dir(&self) -> Option<&Path> {
-        self.config.as_deref().filter(|_| self.demo)?.parent()
+        if !self.demo { return None; }
+self.config.as_deref()?.parent()
     }
 
     /// The settings that select the kubeconfig and its context.

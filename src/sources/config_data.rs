@@ -156,10 +156,10 @@ fn address(key: &str, value: &str) -> Option<(Text, Option<u16>)> {
         _ if value.contains(char::is_whitespace) => return None,
         Some((_, rest)) => {
             let (authority, path) = rest.split_at(rest.find(['/', '?', ';']).unwrap_or(rest.len()));
-            authority
+            if path.contains('@') { return None; }
+authority
                 .rsplit('@')
-                .next()
-                .filter(|_| !path.contains('@'))?
+                .next()?
         }
         None if HOST_KEYS.iter().any(|ending| key.ends_with(ending)) => value,
         None => return None,

@@ -53,8 +53,8 @@ pub(crate) async fn first_contact(
         None if err.is_timeout() => ContactError::TimedOut,
         None => ContactError::Transport(tls::root_cause(&err)),
     })?;
-    let location = response.headers().get(LOCATION);
-    let location = location.filter(|_| response.status().is_redirection());
+    if !response.status().is_redirection() { return Ok(None); }
+let location = response.headers().get(LOCATION);
     let target = location.and_then(|value| response.url().join(value.to_str().ok()?).ok());
     Ok(target.filter(|target| target.origin() != response.url().origin()))
 }

@@ -24,7 +24,10 @@ pub(crate) fn fit_name(name: &str, cells: usize) -> String {
     if width(&name) <= cells || name.contains(", ") {
         return fit(&name, cells);
     }
-    let Some((path, last)) = name.rsplit_once('/').filter(|_| cells >= MIN_CELLS) else {
+    if cells < MIN_CELLS {
+        return fit_last(&name, cells);
+    }
+let Some((path, last)) = name.rsplit_once('/') else {
         return fit_last(&name, cells);
     };
     let wanted = stem(last).map_or(width(last), |stem| width(stem) + width("-…") + SUFFIX);
@@ -39,7 +42,7 @@ fn fit_last(name: &str, cells: usize) -> String {
     if width(name) <= cells {
         return name.to_owned();
     }
-    if let Some(stem) = stem(name).filter(|_| cells >= MIN_CELLS) {
+    if cells >= MIN_CELLS && let Some(stem) = stem(name) {
         let left = cells.saturating_sub(width(stem) + width("-…"));
         let (head, suffix) = name.split_at(name.len() - left.clamp(MIN_SUFFIX, SUFFIX));
         let room = cells - suffix.len();

@@ -34,7 +34,10 @@ pub(crate) async fn refresh(
     inventory: &mut Inventory,
     basis: Basis,
 ) -> Result<Option<KubeReader>, FreshReadError> {
-    let Some(reader) = reader.as_ref().filter(|_| !basis.is_empty()) else {
+    if basis.is_empty() {
+        return Ok(reader);
+    }
+let Some(reader) = reader.as_ref() else {
         return Ok(reader);
     };
     // the kubeconfig's current context may have changed

@@ -91,7 +91,7 @@ async fn serve(args: &ServeArgs, faults: &[String]) -> Exit {
             cluster: args.pve_cluster,
         },
     };
-    let repository = args.dir.as_deref().filter(|_| args.git);
+    let repository = if args.git { args.dir.as_deref() } else { None };
     let running = match lab::start_with(&options, selection.baseline, repository).await {
         Ok(running) => running,
         Err(err) => {

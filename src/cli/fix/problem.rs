@@ -122,7 +122,7 @@ async fn findings(
         !name.is_empty() && *object.kind != *Kind::App.as_str() && !object.is_guest()
     });
     // The checkout of any other object need not have an Ansible inventory.
-    let repo = repo.filter(|_| object.is_guest()).map(Path::to_path_buf);
+    let repo = if object.is_guest() { repo.map(Path::to_path_buf) } else { None };
     let evaluating = evaluate_with_repo(
         ctx,
         inventory.clone(),

@@ -310,9 +310,12 @@ pub(super) async fn run_scan(
     let (is_first, began) = (scanner.credited.is_none(), Instant::now());
     let goes_on = |round: usize| round < ROUNDS || is_first && began.elapsed() < FIRST_SCAN_TIME;
     for round in 0.. {
-        let Some(reader) = reader.as_ref().filter(|_| goes_on(round)) else {
+        let Some(reader) = reader.as_ref() else {
             break;
         };
+if !goes_on(round) {
+            break;
+        }
         let pause = scanner.share.pause_after(took);
         let Scanner {
             evidence,

@@ -3,7 +3,8 @@
 /// Returns `text` with the last `old` of every `within` replaced by `new`, or `None` if it has no
 /// `within`. A part of a longer word does not count, and neither does text that is replaced already.
 pub(crate) fn replace_within(text: &str, within: &str, old: &str, new: &str) -> Option<String> {
-    let (head, tail) = within.rsplit_once(old).filter(|_| !within.is_empty())?;
+    if within.is_empty() { return None; }
+let (head, tail) = within.rsplit_once(old)?;
     let replacement = format!("{head}{new}{tail}");
     let is_replaced = |at: usize| {
         let mut offsets = replacement.match_indices(within);

@@ -78,7 +78,7 @@ impl Vm {
             .filter(|condition| matches!(&*condition.kind, "Ready" | "Synchronized"))
             .map(|condition| condition.since);
         let since = changes.fold(self.meta.created, Ord::max).time();
-        since.filter(|_| may_pass && !conditions.holds("Failure"))
+        if may_pass && !conditions.holds("Failure") { since } else { None }
     }
 
     /// Its printable status, and whether it must be restarted.
@@ -97,8 +97,7 @@ impl Vm {
     /// Returns the `RestartRequired` condition while it holds: the VMI still has the old spec.
     pub(crate) fn restart_required(&self) -> Option<&Condition> {
         let conditions = self.conditions.as_slice();
-        let condition = conditions.condition("RestartRequired");
-        condition.filter(|_| conditions.holds("RestartRequired"))
+        if conditions.holds("RestartRequired") { conditions.condition("RestartRequired") } else { None }
     }
 }
 

@@ -104,9 +104,8 @@ fn backup_errors(lines: &[&str]) -> Text {
         let Some(error) = line.strip_prefix("ERROR: ") else {
             continue;
         };
-        let guest_error = error.split_once(" failed - ");
-        let Some((guest, reason)) = guest_error.filter(|_| error.starts_with("Backup of VM "))
-        else {
+let guest_error = if error.starts_with("Backup of VM ") { error.split_once(" failed - ") } else { None };
+let Some((guest, reason)) = guest_error else {
             errors.push(error.to_owned());
             continue;
         };
@@ -114,8 +113,7 @@ fn backup_errors(lines: &[&str]) -> Text {
             true => relayed_cause(&lines[guest_start..at]).unwrap_or(reason),
             false => reason,
         };
-        let target = storage.filter(|_| has_any(cause, &SYSTEM_ERRORS));
-        let target = target.map_or_else(String::new, |name| format!("{TARGET}{name})"));
+let target = match storage { Some(name) if has_any(cause, &SYSTEM_ERRORS) => format!("{TARGET}{name})"), _ => String::new(), };
         errors.push(format!("{guest} failed - {cause}{target}"));
         guest_start = at;
     }

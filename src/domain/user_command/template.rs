@@ -138,7 +138,8 @@ impl FromStr for Template {
             literal.push_str(before);
             rest = after;
             // `${HOME}` belongs to a shell, and `{{end}}` to a Go template
-            match name_at(after).filter(|_| !literal.ends_with(['$', '{'])) {
+            let name = if literal.ends_with(['$', '{']) { None } else { name_at(after) };
+match name {
                 Some(_) if literal.ends_with('\\') => {
                     literal.pop();
                     literal.push('{');

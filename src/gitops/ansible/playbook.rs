@@ -170,5 +170,6 @@ fn select(pattern: &str, host: &Host) -> Option<Reference> {
     let with_sign = |sign| terms().filter_map(move |term| term.strip_prefix::<char>(sign));
     let is_ruled_out = with_sign('!').any(|excluded| term(excluded).is_some())
         || with_sign('&').any(|required| term(required).is_none());
-    terms().filter_map(term).min().filter(|_| !is_ruled_out)
+    if is_ruled_out { return None; }
+terms().filter_map(term).min()
 }

@@ -108,8 +108,8 @@ fn runs_for(
         .collect();
     selecting.compact_sort_by_key(|((reference, _), _)| reference.clone());
     let mut checkouts = projects.checkouts.iter();
-    let files = checkouts.find(|files| files.root() == at.checkout);
-    let Some(files) = files.filter(|_| !selecting.is_empty()) else {
+    let files = if selecting.is_empty() { None } else { checkouts.find(|files| files.root() == at.checkout) };
+let Some(files) = files else {
         return Err(NoRun::NoPlaybook { host: name, at });
     };
     let (mut runs, mut digests) = (Vec::new(), BTreeMap::new());

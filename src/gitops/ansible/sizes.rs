@@ -94,7 +94,8 @@ fn named<'a>(host: &'a Host, kind: GuestKind, choice: &'a Variable) -> Vec<Candi
     let entry = format!(".{name}.");
     let in_table = |(_, variable): &'a (usize, Variable)| {
         let (table, field) = variable.name.split_once(&entry)?;
-        size(host, variable, field).filter(|_| applies_to(&format!("{table}.{field}"), kind))
+        let candidate = size(host, variable, field)?;
+applies_to(&format!("{table}.{field}"), kind).then_some(candidate)
     };
     let found: Vec<_> = host.variables.iter().filter_map(in_table).collect();
     if !found.is_empty() {

@@ -366,9 +366,8 @@ fn parse_modes(value: &mut Value) {
         Value::Array(items) => items.iter_mut().for_each(parse_modes),
         Value::Object(fields) => {
             for (key, field) in fields {
-                let digits = text(field)
-                    .strip_prefix('0')
-                    .filter(|_| key == "defaultMode" || key == "mode");
+                let digits = if key == "defaultMode" || key == "mode" { text(field)
+                    .strip_prefix('0') } else { None };
                 match digits.and_then(|digits| u32::from_str_radix(digits, 8).ok()) {
                     Some(mode) => *field = mode.into(),
                     None => parse_modes(field),

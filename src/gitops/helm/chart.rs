@@ -145,7 +145,7 @@ impl Chart {
         source: &AppSource,
     ) -> Result<Opened, SourceError> {
         let may_be_missing = self.option(&home, "ignoreMissingValueFiles")?.1 == true;
-        if let Some(remote) = self.remote.as_ref().filter(|_| may_be_missing) {
+        if may_be_missing && let Some(remote) = self.remote.as_ref() {
             // Only the chart can tell which of its files exist. Rendering reports a failure.
             home.helm.require(remote).ok();
         }

@@ -308,7 +308,7 @@ fn as_subtree(
         }
         _ => None,
     };
-    if let Some((name, value)) = variable.filter(|_| last_key(&field.0) == "env") {
+    if let Some((name, value)) = variable && last_key(&field.0) == "env" {
         let (path, op) = (key.clone().keys(&[text(name)]), EditOp::Set(value.clone()));
         found.push((fit, vec![FieldEdit { path, op }]));
     }

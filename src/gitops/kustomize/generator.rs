@@ -39,8 +39,7 @@ pub(super) fn generate(draft: &Draft, kustomization: &Kustomization, objects: &m
         for (entry, place) in kustomization.get(key) {
             let (name, behavior) = (text(&entry["name"]), text(&entry["behavior"]));
             let is_base = |object: &Traced| kind(&object.value) == kind_of && object.is_named(name);
-            let base = objects.iter().position(is_base);
-            let base = base.filter(|_| matches!(behavior, "merge" | "replace"));
+            let base = if matches!(behavior, "merge" | "replace") { objects.iter().position(is_base) } else { None };
             let index = base.unwrap_or_else(|| {
                 objects.push(Traced::new(empty(kind_of, entry), place.clone()));
                 objects.len() - 1
@@ -102,7 +101,7 @@ fn pairs(draft: &Draft, dir: &str, entry: &Value, place: &Place) -> Vec<Pair> {
     let envs = items(&entry["envs"]).iter().chain(entry.get("env"));
     for (file, contents) in envs.filter_map(|file| read(text(file))) {
         for (index, line) in contents.lines().map(str::trim_start).enumerate() {
-            if let Some((key, value)) = line.split_once('=').filter(|_| !line.starts_with('#')) {
+            if !line.starts_with('#') && let Some((key, value)) = line.split_once('=') {
                 let place = Place {
                     line: Some(index + 1),
                     ..file.clone()

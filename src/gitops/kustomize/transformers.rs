@@ -234,7 +234,7 @@ fn replace_one(replacement: &Value, place: &Place, objects: &mut [Traced]) {
             }
             for field in items(&target["fieldPaths"]) {
                 for path in dotted(text(field), &object.value) {
-                    if let Some(value) = value.clone().filter(|_| is_whole) {
+                    if is_whole && let Some(value) = value.clone() {
                         object.update(|object| {
                             set(object, &path, value);
                         });

@@ -188,7 +188,7 @@ fn search(checkouts: &Checkouts, id: &Identity) -> Result<Origin, SourceError> {
             candidates: candidates.iter().map(describe).collect(),
         });
     }
-    if let Some(err) = failure.filter(|_| candidates.is_empty()) {
+    if candidates.is_empty() && let Some(err) = failure {
         return Err(err);
     }
     let roots = checkouts

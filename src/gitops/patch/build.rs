@@ -72,7 +72,8 @@ pub(crate) fn deployed_manifest(
     let rendering = source.render(&draft, &RENDERERS)?;
     // a chart that cannot be rendered has the live object in its place
     let is_rendered = source.stand_in(&draft, target).is_none();
-    Ok(Some(rendering.object(&Identity::of(target))?.clone()).filter(|_| is_rendered))
+let object = rendering.object(&Identity::of(target))?.clone();
+Ok(is_rendered.then_some(object))
 }
 
 /// Returns the changes to a checkout that give a live object the proposal's edits.

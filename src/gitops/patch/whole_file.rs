@@ -179,7 +179,7 @@ fn remove(draft: &mut Draft, existing: Traced) -> Result<Place, SourceError> {
 /// Returns the file that declares an object. That of a chart's object is the kustomization, which has other uses.
 fn file_of(draft: &Draft, object: &Traced) -> Result<String, SourceError> {
     let is_document = object.manifest.path.0.is_empty();
-    let file = object.manifest.file.clone().filter(|_| is_document);
+    let file = if is_document { object.manifest.file.clone() } else { None };
     file.ok_or_else(|| SourceError::NotEditable {
         field: reference(&object.declared).to_string(),
         place: draft.describe(&object.manifest),

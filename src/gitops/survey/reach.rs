@@ -202,8 +202,9 @@ impl<'a> Check<'a> {
             sources.map(move |source| (app, source))
         });
         let leading = sources.filter(|(_, source)| {
-            let dir = join("", source.path()).filter(|_| !source.path().is_empty());
-            dir.is_some_and(|dir| wanted.iter().any(|one| one.trail.first() == Some(&dir)))
+if source.path().is_empty() { return false; }
+let dir = join("", source.path());
+dir.is_some_and(|dir| wanted.iter().any(|one| one.trail.first() == Some(&dir)))
         });
         let (own, others): (Vec<_>, Vec<_>) = leading.partition(|(_, one)| self.is_own(one));
         if own.is_empty() { others } else { own }
@@ -293,7 +294,8 @@ impl<'a> Check<'a> {
             }
             found.push(object);
         }
-        project::refusal(self.objects, app, &found).filter(|_| is_workload)
+        if !is_workload { return None; }
+project::refusal(self.objects, app, &found)
     }
 }
 

@@ -85,12 +85,14 @@ fn violations(ranges: &[Value], pod: &Value) -> Vec<String> {
                     broken_bounds(rule, &|list, resource| total(pod, list, resource)),
                 );
             }
-            for container in containers(pod).filter(|_| rule["type"] == "Container") {
+            if rule["type"] == "Container" {
+for container in containers(pod) {
                 let amount = |list: &str, resource: &str| {
                     quantity(&container["resources"][list][resource]).unwrap_or_default()
                 };
                 add(text(&container["name"]), broken_bounds(rule, &amount));
             }
+}
         }
     }
     found

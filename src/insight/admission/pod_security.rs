@@ -73,10 +73,9 @@ pub(crate) fn check(
             !baseline_allows(privilege) || is_restricted && !restricted_allows(privilege)
         });
         let forbidden = forbidden.map(|privilege| format!("level {level} forbids {privilege}"));
-        let missing = containers(pod)
-            .filter(|_| requires_fields)
-            .flat_map(|container| missing_fields(pod, container));
-        forbidden.chain(missing).collect::<Vec<_>>()
+let mut violations: Vec<_> = forbidden.collect();
+if requires_fields { violations.extend(containers(pod).flat_map(|container| missing_fields(pod, container))); }
+violations
     });
     Some(Admission::of_violations(
         &before,

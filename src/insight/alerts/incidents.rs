@@ -88,7 +88,7 @@ fn incident(alerts: &[&LinkedAlert]) -> Option<Incident> {
         subject.key.namespace = Text::new();
     }
     let has_one_object = alerts.iter().all(|other| other.object == first.object);
-    let object = first.object.clone().filter(|_| has_one_object);
+    let object = if has_one_object { first.object.clone() } else { None };
     let mut title = format!("alert {name}");
     if alerts.len() > 1 {
         title.push_str(&format!(" ×{}", alerts.len()));

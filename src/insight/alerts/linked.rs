@@ -81,8 +81,8 @@ impl Alerts {
                 .and_then(|object| index.explaining(alert, object));
             let own = || {
                 let id = incident_id(alert.name());
-                let own = incidents.iter().rfind(|incident| incident.id == id);
-                own.filter(|_| severity > AlertSeverity::Info)
+                if severity <= AlertSeverity::Info { return None; }
+incidents.iter().rfind(|incident| incident.id == id)
             };
             Arc::new(LinkedAlert {
                 alert: alert.clone(),

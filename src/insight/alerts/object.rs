@@ -72,16 +72,15 @@ pub(crate) fn object_of(inventory: &Inventory, alert: &Alert) -> Option<ObjectRe
     if alert.label("device_class").is_some() {
         return lookup.lvm_pool();
     }
-    if let Some(name) = alert.label("name").filter(|_| lookup.is_about_app()) {
+    if let Some(name) = alert.label("name") && lookup.is_about_app() {
         return lookup.application(name);
     }
-    lookup
-        .by_kind_label()
-        .or_else(|| lookup.by_name_label())
-        .or_else(|| lookup.node().filter(|_| lookup.is_about_node()))
-        .or_else(|| lookup.pod())
-        .or_else(|| lookup.service())
-        .or_else(|| lookup.node().filter(|_| !lookup.names_a_workload()))
+let labelled = lookup.by_kind_label().or_else(|| lookup.by_name_label());
+if labelled.is_some() { return labelled; }
+if lookup.is_about_node() && let Some(node) = lookup.node() { return Some(node); }
+let pod_or_service = lookup.pod().or_else(|| lookup.service());
+if pod_or_service.is_some() || lookup.names_a_workload() { return pod_or_service; }
+lookup.node()
 }
 
 /// Resolves an `id` of pve-exporter: `lxc/211`, `node/NODE` or `storage/NODE/STORAGE`. An id that
@@ -187,8 +186,8 @@ impl Lookup<'_> {
             self.exists(&object).then_some(object)
         };
         let Some(name) = self.alert.subject_label("name") else {
-            let pool = self.alert.label("pool");
-            let pool = pool.filter(|_| self.words.any("mcc mcd mcp machine"))?;
+            if !self.words.any("mcc mcd mcp machine") { return None; }
+let pool = self.alert.label("pool")?;
             return find(Kind::MachineConfigPool, pool);
         };
         let kind = self.alert.label("kind");
@@ -220,8 +219,8 @@ impl Lookup<'_> {
         };
         let of_exporter = || {
             let name = self.alert.label("pod")?;
-            let pod = self.inventory.pods.find(self.namespace, name);
-            let pod = pod.filter(|_| name.contains("node-exporter"))?;
+            if !name.contains("node-exporter") { return None; }
+let pod = self.inventory.pods.find(self.namespace, name)?;
             self.reference(Kind::Node, pod.node.as_deref()?)
         };
         match named {
@@ -237,7 +236,8 @@ impl Lookup<'_> {
             return Some(name);
         }
         let reports_on_another = self.alert.label("exported_namespace").is_some();
-        let name = self.alert.label(label).filter(|_| !reports_on_another)?;
+        if reports_on_another { return None; }
+let name = self.alert.label(label)?;
         let is_subject = self.words.any(TARGET_WORDS) || !is_exporter(name);
         is_subject.then_some(name)
     }

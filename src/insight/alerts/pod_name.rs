@@ -10,13 +10,14 @@ pub(super) fn workload_of_pod(
 ) -> Option<ObjectRef> {
     let existing = |kind: &str, name: &str| existing(inventory, kind, namespace, name);
     let (owner, suffix) = pod.rsplit_once('-')?;
-    let stateful_set = existing("StatefulSet", owner).filter(|_| is_number(suffix));
+    let stateful_set = if is_number(suffix) { existing("StatefulSet", owner) } else { None };
     if stateful_set.is_some() || suffix.len() != 5 || !is_generated(suffix) {
         return stateful_set;
     }
     let deployment = || {
         let (name, hash) = owner.rsplit_once('-')?;
-        existing("Deployment", name).filter(|_| hash.len() >= 6 && is_generated(hash))
+        if hash.len() < 6 || !is_generated(hash) { return None; }
+existing("Deployment", name)
     };
     existing("DaemonSet", owner)
         .or_else(|| existing("Job", owner))
@@ -27,7 +28,8 @@ pub(super) fn workload_of_pod(
 /// Returns the CronJob that created a Job of this name.
 pub(super) fn cron_job_of(inventory: &Inventory, namespace: &str, job: &str) -> Option<ObjectRef> {
     let (name, minute) = job.rsplit_once('-')?;
-    existing(inventory, "CronJob", namespace, name).filter(|_| is_number(minute))
+    if !is_number(minute) { return None; }
+existing(inventory, "CronJob", namespace, name)
 }
 
 /// Returns a reference to an object, if it is in the inventory.

@@ -155,8 +155,8 @@ pub(crate) fn format_share(share: f64) -> String {
 
 /// The last sample of a pod outlives the pod's containers, so a finished pod has none.
 fn metrics<'a>(inventory: &'a Inventory, pod: &Pod) -> Option<&'a PodUsage> {
-    let usage = inventory.usage_of(&pod.meta.key);
-    usage.filter(|_| !pod.is_finished())
+    if pod.is_finished() { return None; }
+inventory.usage_of(&pod.meta.key)
 }
 
 fn is_running(pod: &Pod, container: &Container) -> bool {

@@ -235,12 +235,10 @@ impl Failure {
         let delay = self
             .began
             .map(|began| began.duration_since(deployed).as_secs());
-        let (mut named, mut unnamed) = (Vec::new(), Vec::new());
-        for (object, manifest) in versions
-            .after
-            .iter()
-            .filter(|_| self.cause.fix.via == Via::Git)
-        {
+if self.cause.fix.via != Via::Git { return None; }
+let mut named = Vec::new();
+let mut unnamed = Vec::new();
+for (object, manifest) in versions.after.iter() {
             let is_among = |objects: &[ObjectRef]| objects.iter().any(|it| provides(manifest, it));
             let is_own = is_among(&self.own);
             let is_rival =

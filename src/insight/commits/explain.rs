@@ -341,7 +341,7 @@ impl SyncDefect {
             describe(self.place.as_ref()),
             (self.replaces_cause || VAGUE.contains(&&*cause.id)) && cause.id != self.cause,
         );
-        if let Some(runbook) = runbooks.get(self.cause).filter(|_| is_vague) {
+        if is_vague && let Some(runbook) = runbooks.get(self.cause) {
             cause.id = runbook.cause.clone();
             cause.runbook = runbook.id.clone();
             cause.why.clone_from(&runbook.why.text);

@@ -277,14 +277,17 @@ fn compare(cx: &mut Context<'_>, object: &Object) {
         _ => {}
     }
     conflict::examine(cx, object);
-    let Some(pod) = pod_of(object).filter(|_| is_active(object)) else {
+    let Some(pod) = pod_of(object) else {
         return;
     };
+if !is_active(object) {
+        return;
+    }
     config_refs::missing_keys(cx, &pod);
     // The labels of a Job's pods are not in the inventory.
-    for address in addresses::in_spec(&pod.spec)
+    if matches!(object, Object::Workload(_)) {
+for address in addresses::in_spec(&pod.spec)
         .iter()
-        .filter(|_| matches!(object, Object::Workload(_)))
     {
         let inventory = cx.inventory();
         if let Some(service) = address
@@ -295,6 +298,7 @@ fn compare(cx: &mut Context<'_>, object: &Object) {
             network_policy::blocks(cx, &pod, service, address.port, need, confidence::STRONG);
         }
     }
+}
 }
 
 fn described(cx: &Context<'_>, subject: &Object, finding: &Finding) -> Option<Foreseen> {

@@ -59,7 +59,7 @@ impl Lesson {
             title: suggestion.cause.clone(),
             why: suggestion.explanation.clone(),
             steps: steps.filter(|text| !text.is_empty()).collect(),
-            object: object.reference.clone().filter(|_| exists),
+            object: if exists { object.reference.clone() } else { None },
             quotes: quotes.map(|quote| quote.text.clone()).collect(),
         }
     }
@@ -222,8 +222,8 @@ fn try_expression(
 /// or else to the kind of object.
 fn scope(inventory: &Inventory, evidence: &Evidence) -> (&'static str, String) {
     let Evidence { object, log, .. } = evidence;
-    let pod = inventory.pods.get(&object.key);
-    let Some(pod) = pod.filter(|_| &*object.kind == "Pod") else {
+    let pod = if &*object.kind == "Pod" { inventory.pods.get(&object.key) } else { None };
+let Some(pod) = pod else {
         return ("kind", regex::escape(&object.kind));
     };
     // an event or a status can be about any container

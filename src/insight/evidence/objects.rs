@@ -134,7 +134,7 @@ pub(super) fn event_line(event: &Event, about: &str) -> Line {
         .unwrap_or_default();
     let level = if event.warning { "Warning" } else { "Normal" };
     let mut text = format!("{time}{about}{level} {}: {}", event.reason, event.message);
-    if let Some(first) = event.first.filter(|_| event.count > 1) {
+    if event.count > 1 && let Some(first) = event.first {
         text += &format!("  [{} times since {first:.0}]", event.count);
     }
     if !event.reporter.is_empty() {

@@ -191,7 +191,8 @@ pub(crate) fn check_nothing_pending(inventory: &Inventory, app: &App) -> Result<
         })
     };
     let pending = |other: &App| {
-        let auto = other.auto_sync.filter(|_| shares_branch(other))?;
+        let auto = other.auto_sync?;
+if !shares_branch(other) { return None; }
         let waiting = other.resources.iter().find(|it| {
             it.sync == SyncStatus::OutOfSync
                 && (auto.prune || !it.prune)

@@ -57,5 +57,6 @@ pub(super) fn choose(
 /// Returns the only item, or `None` if there are none or several.
 pub(super) fn only<T>(items: impl IntoIterator<Item = T>) -> Option<T> {
     let mut items = items.into_iter();
-    items.next().filter(|_| items.next().is_none())
+    let first = items.next()?;
+items.next().is_none().then_some(first)
 }

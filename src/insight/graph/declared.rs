@@ -179,7 +179,8 @@ impl Graph<'_> {
                 }
                 value["name"].as_str()
             }
-            _ => value.as_str().filter(|_| field.ends_with("Name")),
+_ if field.ends_with("Name") => value.as_str(),
+_ => None,
         };
         let Some(name) = name else { return };
         let kind = value["kind"]

@@ -19,14 +19,16 @@ fn is_measured(guest: &Guest) -> bool {
 
 /// The use of a running container's root disk, and its level.
 pub(crate) fn root_disk(guest: &Guest) -> Option<(Fill, Level)> {
-    let fill = Fill::of(guest.disk, guest.disk_max).filter(|_| is_measured(guest))?;
+    if !is_measured(guest) { return None; }
+let fill = Fill::of(guest.disk, guest.disk_max)?;
     let level = Level::of(Some(fill.share()), DISK_NEARLY_FULL, DISK_FULL);
     Some((fill, level))
 }
 
 /// The use of a running container's memory, and its level.
 pub(crate) fn memory(guest: &Guest) -> Option<(Fill, Level)> {
-    let fill = Fill::of(guest.memory, guest.memory_max).filter(|_| is_measured(guest))?;
+    if !is_measured(guest) { return None; }
+let fill = Fill::of(guest.memory, guest.memory_max)?;
     let level = Level::of(Some(fill.share()), MEMORY_FULL, f64::INFINITY);
     Some((fill, level))
 }

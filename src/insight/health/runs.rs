@@ -104,7 +104,7 @@ pub(crate) fn later<'a>(
     inventory: &'a Inventory,
     run: &'a Custom,
 ) -> impl Iterator<Item = &'a Custom> {
-    let own = series(&run.meta).filter(|_| is_run(run));
+    let own = if is_run(run) { series(&run.meta) } else { None };
     let whole = run
         .meta
         .controller()

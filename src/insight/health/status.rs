@@ -322,7 +322,7 @@ fn own_status(object: &Custom, now: Time) -> Status {
         let pending = is_among(&["pending", "installing", "progressing"], word);
         if is_among(&FAILED_STATES, word) || pending && !healthy && has_lasted(object, now) {
             let name = path.rsplit('.').next().unwrap_or(path).to_owned();
-            let since = created.filter(|_| runs::is_run(object));
+            let since = if runs::is_run(object) { created } else { None };
             problems.push(Problem {
                 name,
                 path: path.into(),

@@ -105,10 +105,8 @@ impl<'a> IncidentBuilder<'a> {
         let mut pod_causes = diagnosis.causes[1..]
             .iter()
             .filter(|cause| cause.object == first.object || cause.object.kind == "Node");
-        let first = pod_causes
-            .next()
-            .filter(|_| first.id == causes::WAIT_FOR_FIRST_CONSUMER_CONSUMER_UNSCHEDULABLE)
-            .unwrap_or(first);
+let first = match pod_causes
+            .next() { Some(of_pod) if first.id == causes::WAIT_FOR_FIRST_CONSUMER_CONSUMER_UNSCHEDULABLE => of_pod, _ => first, };
         let own = HostFault::of(symptom).and_then(|fault| {
             diagnosis
                 .causes
@@ -221,7 +219,7 @@ impl<'a> IncidentBuilder<'a> {
             } else {
                 &incident.root
             };
-            let same_site = by_site.get(&group.site).filter(|_| only_quotes(incident));
+            let same_site = if only_quotes(incident) { by_site.get(&group.site) } else { None };
             let parent = same_site.copied().or_else(|| {
                 let objects = std::iter::once(failing).chain(&group.leads_to);
                 objects
@@ -229,7 +227,8 @@ impl<'a> IncidentBuilder<'a> {
                     .find(is_other)
             });
             let parent = parent.or_else(|| {
-                let whole = wholes.first()?.as_ref().filter(|_| wholes.len() == 1)?;
+                if wholes.len() != 1 { return None; }
+let whole = wholes.first()?.as_ref()?;
                 let at = *by_whole.get(whole)?;
                 is_same_failure(whole, incident, &merged[at].incident).then_some(at)
             });

@@ -259,9 +259,8 @@ fn is_template(secret: &Value) -> bool {
     for field in ["data", "stringData"] {
         for (name, value) in secret[field].as_object().into_iter().flatten() {
             let decoded = base64::engine::general_purpose::STANDARD.decode(text(value));
-            let decoded = decoded.ok().filter(|_| field == "data");
-            let decoded = decoded.map(|bytes| String::from_utf8_lossy(&bytes).into_owned());
-            values.push((name, decoded.unwrap_or_else(|| text(value).into())));
+let content = match decoded { Ok(bytes) if field == "data" => String::from_utf8_lossy(&bytes).into_owned(), _ => text(value).into(), };
+values.push((name, content));
         }
     }
     let (filled, literal): (Vec<_>, Vec<_>) = values.iter().partition(|(_, value)| {

@@ -35,7 +35,8 @@ fn refusal(live: &Inventory, object: &Object) -> Option<String> {
     let Object::Workload(workload) = object else {
         return None;
     };
-    let mut pod = pod_of(object).filter(|_| workload.kind != WorkloadKind::DaemonSet)?;
+    if workload.kind == WorkloadKind::DaemonSet { return None; }
+let mut pod = pod_of(object)?;
     // A volume that is still to be made goes where the pod goes.
     let is_placed = |source: &VolumeSource| match source {
         VolumeSource::Claim { name, .. } => live

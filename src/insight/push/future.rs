@@ -55,7 +55,7 @@ pub(crate) fn apply(inventory: &mut Inventory, manifest: &Value, mut object: Obj
             }
             let runs = workload.desired > 0;
             remove_pods(inventory, &reference);
-            if let Some(pod) = pod_of(&object).filter(|_| runs) {
+            if runs && let Some(pod) = pod_of(&object) {
                 inventory.put(Object::Pod(pod.into()));
             }
         }

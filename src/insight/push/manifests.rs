@@ -154,9 +154,7 @@ fn wrong_types(manifest: &Value) -> Vec<(FieldPath, String)> {
 /// Applies those of the API server's rules that are known here.
 pub(crate) fn without_server(it: Changed<'_>) -> Option<ObjectResult> {
     let pods = BeforeAfter::new(it.before, it.after).map(|manifest| {
-        pod_of(manifest)
-            .filter(|_| !is_custom(manifest))
-            .unwrap_or_default()
+match pod_of(manifest) { Some(pod) if !is_custom(manifest) => pod, _ => Default::default(), }
     });
     if let Some(reason) = new_violation(pods.as_ref()) {
         return Some(it.refused(CheckKind::Validation, reason));

@@ -179,7 +179,7 @@ fn base(
         "why": options.explanation(site, &pod)?,
         "defaults": limit_range::is_needed(site, (namespace, name), &size, &mut notes).then(|| resources::of_container(&smallest)),
         "uid": uid,
-        "scc": scc.filter(|_| site.is_openshift()),
+        "scc": if site.is_openshift() { scc } else { None },
         "env": options.variables()?,
         "volume": volume,
         "uploads": uploads,
@@ -217,7 +217,7 @@ struct Volume<'a> {
 impl AppOptions {
     /// Returns the port, and the command of the probes, which is empty for HTTP probes.
     fn endpoint(&self, is_database: bool) -> Result<(i32, Vec<&str>), ScaffoldError> {
-        let usual_port = database_port(&self.image).filter(|_| is_database);
+        let usual_port = if is_database { database_port(&self.image) } else { None };
         let port = self.port.map(i32::from).or(usual_port);
         let unknown_database = |flag| ScaffoldError::Missing {
             flag,

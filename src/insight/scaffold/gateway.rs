@@ -47,10 +47,11 @@ pub(super) fn usual<'a>(
     let domain = host.and_then(|host| Some(host.split_once('.')?.1));
     let in_domain = |object: &Declared| domains_of(object).iter().any(|own| Some(*own) == domain);
     let found = site.usual(namespace, |route| {
-        parents(route).filter(|_| in_domain(route))
+        if in_domain(route) { parents(route) } else { None }
     });
     let found = found.or_else(|| site.usual(namespace, parents));
-    let found = found.filter(|_| is_routed.is_some_and(|usual| usual.value))?;
+    if !is_routed.is_some_and(|usual| usual.value) { return None; }
+let found = found?;
     let names: Vec<&str> = found.value.iter().map(|parent| parent.name).collect();
     let what = format!("An HTTPRoute on Gateway {}", names.join(" and "));
     notes.push(origin(&what, found.file));
@@ -62,7 +63,7 @@ pub(super) fn usual<'a>(
     );
     let domain = site.usual(namespace, |route| {
         let is_alike = parents(route).is_some_and(|own| own == found.value);
-        domains_of(route).into_iter().filter(move |_| is_alike)
+if is_alike { domains_of(route) } else { Vec::new() }
     });
     Some(Gateways {
         parents: found.value,

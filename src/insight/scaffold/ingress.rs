@@ -275,8 +275,8 @@ fn usual_issuer<'a>(site: Site<'a>, namespace: &str) -> Option<(&'static str, &'
     let usual = site.usual(namespace, |object| {
         let annotations = &object.manifest["metadata"]["annotations"];
         let annotated = |key: &'static str| Some((key, annotations[key].as_str()?));
-        let found = annotated(CLUSTER_ISSUER)
-            .or_else(|| annotated(ISSUER).filter(|_| object.namespace == namespace));
+let mut found = annotated(CLUSTER_ISSUER);
+if object.namespace == namespace { found = found.or_else(|| annotated(ISSUER)); }
         let is_for_host = matches!(object.kind(), "Ingress" | "Route");
         found.filter(|(_, issuer)| is_for_host && Syntax::Subdomain.accepts(issuer))
     });

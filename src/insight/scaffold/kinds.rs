@@ -44,13 +44,10 @@ pub(super) fn of(site: Site<'_>, objects: &[Value], object: &Value) -> ApiKind {
     let mut discovered = site.inventory.discovered_kinds().map(|(known, _)| known);
     let served = discovered.find(|known| known.kind == kind && known.group == group);
     // A dump has no discovery.
-    served
-        .filter(|_| !site.inventory.is_dump())
-        .unwrap_or_else(|| {
-            if ["Endpoints", "SecurityContextConstraints"].contains(&kind) {
-                found.plural = kind.to_lowercase();
-            }
-            found.namespaced = !CLUSTER_SCOPED.contains(&kind) && !kind.starts_with("Cluster");
-            found
-        })
+if !site.inventory.is_dump() && let Some(served) = served { return served; }
+if ["Endpoints", "SecurityContextConstraints"].contains(&kind) {
+found.plural = kind.to_lowercase();
+}
+found.namespaced = !CLUSTER_SCOPED.contains(&kind) && !kind.starts_with("Cluster");
+found
 }

@@ -178,6 +178,6 @@ pub(super) fn export<'a>(
 
 /// Whether a path is `parent` or below it.
 pub(super) fn is_within(path: &str, parent: &str) -> bool {
-    let rest = path.strip_prefix(parent).filter(|_| !parent.is_empty());
-    rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
+let rest = path.strip_prefix(parent);
+!parent.is_empty() && rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
 }

@@ -258,7 +258,7 @@ fn review(site: Site<'_>, object: &Value, notes: &mut Vec<String>) -> Result<boo
     } else if is_in_list {
         return Err(ScaffoldError::Chart("it renders a Secret inside a List"));
     }
-    if let Some(pod) = pod_spec(object).filter(|_| site.is_openshift()) {
+    if site.is_openshift() && let Some(pod) = pod_spec(object) {
         let mut contexts = containers(pod)
             .chain([pod])
             .map(|one| &one["securityContext"]);
@@ -282,7 +282,7 @@ fn scalars(path: &str, value: &Value, all: &mut Vec<(String, Value)>) {
     match value {
         Value::Object(fields) => {
             for (key, field) in fields {
-                let name = value["name"].as_str().filter(|_| key == "value");
+                let name = if key == "value" { value["name"].as_str() } else { None };
                 let dot = if path.is_empty() { "" } else { "." };
                 scalars(&format!("{path}{dot}{}", name.unwrap_or(key)), field, all);
             }

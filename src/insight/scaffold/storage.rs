@@ -53,15 +53,14 @@ impl Disk {
         let recommended = advise::class_with(&tree, site.inventory, site.profile, &wants);
         let is_for_one_pod = matches!(usage, Usage::OnePod { .. });
         // One pod can use any class, but not one of the opposite kind while a better one is known.
-        let usual = usual_class(site, &tree, namespace, |found| {
+        let usual = if given.is_none() { usual_class(site, &tree, namespace, |found| {
             found == Some(wants.as_str())
         })
         .or_else(|| {
             usual_class(site, &tree, namespace, |found| {
                 is_for_one_pod && (recommended.is_none() || matches!(found, None | Some("single")))
             })
-        })
-        .filter(|_| given.is_none());
+        }) } else { None };
         let class = given.or(usual.as_ref().map(|usual| usual.value.0));
         let class = class.map(str::to_owned).or(recommended);
         let default = site
@@ -100,7 +99,7 @@ impl Disk {
                 "The storage decision asks for {wants} storage, but no such StorageClass is known. The default one is used; --storage-class chooses another."
             )),
         }
-        if let Some(reason) = needs_sharing.filter(|_| !is_shared) {
+        if !is_shared && let Some(reason) = needs_sharing {
             notes.push(format!(
                 "Check that the StorageClass supports ReadWriteMany: {reason}."
             ));
@@ -135,9 +134,9 @@ fn usual_class<'a>(
     site.usual(namespace, |object| {
         let found = claim_specs(object).into_iter().filter_map(|spec| {
             // The class of a static PV may have no provisioner.
-            let class = spec["storageClassName"]
-                .as_str()
-                .filter(|_| spec["volumeName"].is_null())?;
+            if !spec["volumeName"].is_null() { return None; }
+let class = spec["storageClassName"]
+                .as_str()?;
             let may_exist = classes.is_empty() || classes.find("", class).is_some();
             let is_shared = items(&spec["accessModes"])
                 .iter()

@@ -149,7 +149,7 @@ impl Store {
         let has_property = provider
             .has_own_property()
             .unwrap_or(with_property.count() * 2 > all.len());
-        let property = usual("property").filter(|_| has_property);
+        let property = if has_property { usual("property") } else { None };
         // An item that the neighbours share is theirs, unless each has its own fields in it.
         let has_own_fields = property
             .as_ref()

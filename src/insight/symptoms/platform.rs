@@ -30,7 +30,10 @@ pub(super) fn all(inventory: &Inventory, now: Time, found: &mut Vec<Symptom>) {
             !matches!(status, Status::Progressing | Status::Superseded)
         };
         found.extend(
-            objects(kind).filter_map(|object| check(object).filter(|_| is_current(object))),
+            objects(kind).filter_map(|object| {
+let symptom = check(object)?;
+is_current(object).then_some(symptom)
+}),
         );
     };
     each("ClusterOperator", &|object| {

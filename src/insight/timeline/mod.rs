@@ -142,7 +142,7 @@ fn reach(
     next: impl Fn(&ObjectRef) -> Vec<ObjectRef>,
 ) -> BTreeSet<ObjectRef> {
     let mut found: BTreeSet<ObjectRef> = pending.iter().cloned().collect();
-    while let Some(object) = pending.pop().filter(|_| found.len() < MAX_RELATED) {
+    while found.len() < MAX_RELATED && let Some(object) = pending.pop() {
         pending.extend(
             next(&object)
                 .into_iter()
@@ -276,7 +276,7 @@ fn nodes(inventory: &Inventory, wanted: &impl Fn(&ObjectRef) -> bool, out: &mut 
             continue;
         }
         for condition in &node.conditions {
-            if let Some(at) = condition.since.time().filter(|_| condition.is_bad()) {
+            if condition.is_bad() && let Some(at) = condition.since.time() {
                 out.push(TimedChange {
                     at,
                     kind: ChangeKind::Condition,
@@ -299,7 +299,10 @@ fn tasks(inventory: &Inventory, subject: Option<&ObjectRef>, out: &mut Vec<Timed
         for task in &state.tasks {
             let object = task_subject(state, host, task);
             let is_relevant = subject.is_none_or(|subject| *subject == object);
-            let Some(at) = task.started.filter(|_| is_relevant) else {
+            if !is_relevant {
+                continue;
+            }
+let Some(at) = task.started else {
                 continue;
             };
             out.push(TimedChange {

@@ -26,7 +26,9 @@ const IRREGULAR: Outlook = Outlook::Unknown("it grows, but not steadily");
 /// Returns the trend of the used bytes, or `None` without a sample or a capacity.
 pub(super) fn growth(used: impl Iterator<Item = Point>, capacity: u64) -> Option<Growth> {
     let points = valid(used);
-    let (first, last) = (points.first()?, points.last().filter(|_| capacity > 0)?);
+if capacity == 0 { return None; }
+let first = points.first()?;
+let last = points.last()?;
     let (outlook, since) = if last.1 >= capacity as f64 * FULL {
         (Outlook::Full, first.0)
     } else {
@@ -54,7 +56,7 @@ fn outlook(points: &[Point], capacity: f64) -> (Outlook, f64) {
         let (since, start) = recent[0];
         // Growth into space that was in use before may be one tooth of a saw-tooth.
         let is_new_space = highest(earlier) <= start + range(recent) / 10.0;
-        if let Some(line) = steady(recent).filter(|_| is_new_space) {
+        if is_new_space && let Some(line) = steady(recent) {
             return (extrapolate(recent, line, capacity), since);
         }
         if !is_level(recent, capacity) {

@@ -154,19 +154,19 @@ pub(crate) fn stuck_path(
 
 fn stuck_claim<'a>(inventory: &'a Inventory, diagnosis: &Diagnosis) -> Option<&'a Claim> {
     let claim = |object: &ObjectRef| {
-        let claim = inventory
+        if object.kind != Kind::Claim.as_str() { return None; }
+let claim = inventory
             .claims
-            .get(&object.key)
-            .filter(|_| object.kind == Kind::Claim.as_str());
+            .get(&object.key);
         claim.map(|claim| &**claim)
     };
     let mut evidence = diagnosis.first()?.evidence.iter();
     claim(&diagnosis.subject).or_else(|| {
         evidence.find_map(|item| {
-            let Some(pod) = inventory
+            let pod = if item.object.kind == "Pod" { inventory
                 .pods
-                .get(&item.object.key)
-                .filter(|_| item.object.kind == "Pod")
+                .get(&item.object.key) } else { None };
+let Some(pod) = pod
             else {
                 return claim(&item.object).filter(|claim| claim.phase != "Bound");
             };

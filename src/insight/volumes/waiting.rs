@@ -89,7 +89,8 @@ impl<'a> Wait<'a> {
     pub(crate) fn of_app(inventory: &'a Inventory, app: &'a App, now: Time) -> Option<Self> {
         let deleter = deleter_in(app)?;
         let is_read = refusals(deleter).iter().all(|it| is_read(inventory, it));
-        Self::of(inventory, deleter, now).filter(|_| is_read)
+        if !is_read { return None; }
+Self::of(inventory, deleter, now)
     }
 
     /// The wait of a Terminating namespace. If an Application deletes it, it is the wait of that.

@@ -71,8 +71,7 @@ impl UsageLog {
 
     fn add_storages(&mut self, state: &PveState, now: Time) {
         for storage in &state.storages {
-            let fill = storage.used.zip(storage.total);
-            if let Some(fill) = fill.filter(|_| storage.active != Some(false)) {
+            if storage.active != Some(false) && let Some(fill) = storage.used.zip(storage.total) {
                 self.add_fill(Store::from(storage), fill, now);
             }
         }

@@ -117,7 +117,7 @@ fn compare(world: &World, app: &Value, now: Timestamp) {
     if let Some(commit) = world.git.commit(&place, None) {
         status["sync"]["revision"] = json!(commit.revision);
     }
-    if let Some(condition) = retry::given_up(app, &status["sync"]).filter(|_| has_auto_sync(app)) {
+    if has_auto_sync(app) && let Some(condition) = retry::given_up(app, &status["sync"]) {
         status["conditions"] = json!([condition]);
     }
     if let Some(error) = world.git.render_error(&place) {
@@ -274,8 +274,7 @@ fn auto_sync(world: &World, place: &ObjectKey, now: Timestamp) {
 
 /// Starts an automated sync to the head of the branch, if the application has auto-sync.
 pub(crate) fn sync_head(world: &World, app: &Value, now: Timestamp) {
-    let head = world.git.head(&app_key(app));
-    if let Some(head) = head.filter(|_| has_auto_sync(app)) {
+    if has_auto_sync(app) && let Some(head) = world.git.head(&app_key(app)) {
         start_automated_sync(world, app, json!({"revision": head.revision}), now);
     }
 }

@@ -445,8 +445,7 @@ impl LogSource {
                 () = tx.closed() => return,
                 () = self.lab.stopped() => return,
             }
-            let now = self.read().filter(|_| self.is_running());
-            let now = now.unwrap_or_default();
+let now = match self.read() { Some(now) if self.is_running() => now, _ => String::new(), };
             let added = now.get(length..).unwrap_or_default();
             if !self.send_lines(tx, added.lines(), Timestamp::now()).await {
                 return;

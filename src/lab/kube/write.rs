@@ -133,7 +133,7 @@ fn create(lab: &Lab, request: &KubeRequest, mut object: Value, dry: bool) -> Res
         .to_owned();
     // The names of RBAC objects may have colons.
     let is_checked = !name.is_empty() && request.kind.group != "rbac.authorization.k8s.io";
-    if let Some(rejection) = response::bad_name(request.kind, &name).filter(|_| is_checked) {
+    if is_checked && let Some(rejection) = response::bad_name(request.kind, &name) {
         return rejection;
     }
     if request.kind.kind == "Pod"
@@ -148,9 +148,8 @@ fn create(lab: &Lab, request: &KubeRequest, mut object: Value, dry: bool) -> Res
         return denial;
     }
     if dry {
-        if let Some(prefix) = object["metadata"]["generateName"]
+        if name.is_empty() && let Some(prefix) = object["metadata"]["generateName"]
             .as_str()
-            .filter(|_| name.is_empty())
         {
             let serial = lab.world.version();
             let generated = format!("{prefix}{}", name_suffix(serial));
@@ -351,10 +350,9 @@ fn remove(lab: &Lab, request: &KubeRequest, object: &Value) {
     let name = object["metadata"]["name"].as_str().unwrap_or_default();
     let now = jiff::Timestamp::now();
     let is_defined = |kind: &&ServedKind| format!("{}.{}", kind.plural, kind.group) == name;
-    if let Some(kind) = KINDS
+    if request.kind.kind == CRD && let Some(kind) = KINDS
         .iter()
         .find(is_defined)
-        .filter(|_| request.kind.kind == CRD)
     {
         for inner in lab.world.all(kind.kind) {
             let text = |field: &str| inner["metadata"][field].as_str().unwrap_or_default();

@@ -150,7 +150,7 @@ impl GuestAction {
     pub(super) fn task_error(&self, guest: &Guest) -> Option<String> {
         let has_snapshot = |name: &str| guest.snapshot(name).is_some();
         let wakes = guest.is_hibernated() && matches!(self, Self::Start | Self::Resume);
-        if let Some(error) = guest.lock_error().filter(|_| !wakes) {
+        if !wakes && let Some(error) = guest.lock_error() {
             return Some(error);
         }
         match self {

@@ -89,8 +89,8 @@ pub(super) fn apt(request: &PveRequest<'_>, rest: &[&str]) -> PveResult {
     match rest {
         ["update"] => {
             request.require(&acl_path, "Sys.Modify")?;
-            let pending = [manager, package("openssl", "3.5.1-1", "3.5.4-1")];
-            Ok(pending.into_iter().filter(|_| has_updates).collect())
+if !has_updates { return Ok(json!([])); }
+Ok(json!([manager, package("openssl", "3.5.1-1", "3.5.4-1")]))
         }
         ["versions"] => {
             request.require(&acl_path, "Sys.Audit")?;

@@ -119,7 +119,7 @@ fn start(host: &mut Host, request: &PveRequest<'_>) -> PveResult {
     };
     let is_limited =
         job.is_protected || (request.parameter("remove") == Some("0") && !has_own_retention);
-    if let Some(retention) = request.faults.retention.filter(|_| is_limited) {
+    if is_limited && let Some(retention) = request.faults.retention {
         let mut backups = backups_on(name, host.guests(), request)?;
         backups.retain(|row| row["vmid"] == id);
         job.over_limit = retention.error(&job, &backups);
@@ -201,7 +201,7 @@ fn config_row(status: &Value, retention: Option<Retention>) -> Value {
         _ => {}
     }
     let content = status["content"].as_str().unwrap_or_default();
-    if let Some(retention) = retention.filter(|_| content.contains("backup")) {
+    if content.contains("backup") && let Some(retention) = retention {
         row["prune-backups"] = json!(retention.prune_backups());
         row["max-protected-backups"] = json!(retention.max_protected);
     }

@@ -316,5 +316,5 @@ fn add_unread_pvcs(
 }
 
 fn typed_push(judgement: &Judgement) -> Option<TypedPush> {
-    TypedPush::parse(&judgement.line).filter(|_| !judgement.shell)
+    if judgement.shell { None } else { TypedPush::parse(&judgement.line) }
 }

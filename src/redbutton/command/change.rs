@@ -164,8 +164,8 @@ impl TypedCommand {
 
 /// The verb or flag that makes a command destructive; empty for any other.
 fn destructive_word(judgement: &Judgement) -> String {
-    let word = judgement.matched.rsplit(' ').next();
-    let word = word.filter(|_| judgement.verdict == Verdict::Destructive);
+    if judgement.verdict != Verdict::Destructive { return String::new(); }
+let word = judgement.matched.rsplit(' ').next();
     word.unwrap_or_default().to_owned()
 }
 

@@ -155,7 +155,7 @@ impl PortForward {
                 other => namespace = other.strip_prefix("-n").or(namespace),
             }
             options.push(flag.text.into());
-            options.extend(flag.next.filter(|_| flag.takes_value).map(String::from));
+if flag.takes_value { options.extend(flag.next.map(String::from)); }
         }
         addresses.compact_sort();
         addresses.dedup();

@@ -179,7 +179,7 @@ impl Summary {
         let refusal = (is_refused && !self.checks.is_empty())
             .then(|| Statement::new(ImpactLevel::Loss, &format!("it was {}", self.checks)));
         // a typed command is what is confirmed; any other is only the equivalent of the change
-        let typed = self.commands.iter().filter(|_| self.is_typed);
+let typed = if self.is_typed { self.commands.iter() } else { [].iter() };
         vec![
             Topic::Changed.with(self.changed()),
             // shown as a space, a line break would hide that a second command follows

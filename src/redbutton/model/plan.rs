@@ -263,14 +263,10 @@ impl OperationPlan {
             && !(self.tier >= Tier::Destroy
                 && self.has_loss()
                 && worst.is_some_and(Prediction::expects_new_pod));
-        let predicted = worst
-            .filter(|_| is_complete)
-            .and_then(|it| it.undo(self.targets.len() == 1));
-        let is_for_all = self.targets.len() == 1 || self.operation.is_guided();
-        predicted
-            .or(self.joint_undo)
-            .map(Into::into)
-            .or_else(|| self.undo.clone().filter(|_| is_for_all))
+let predicted = match worst { Some(worst) if is_complete => worst.undo(self.targets.len() == 1), _ => None, };
+if let Some(undo) = predicted.or(self.joint_undo) { return Some(undo.into()); }
+let is_for_all = self.targets.len() == 1 || self.operation.is_guided();
+if is_for_all { self.undo.clone() } else { None }
     }
 
     /// Records a PVC that it deletes, or may delete.

@@ -79,12 +79,11 @@ impl GuidedRequest {
                 .offers_by(&self.ways, &inputs, &self.objects, &current.rules);
         let plan = plans.into_iter().find(|plan| plan.way == shown.way);
         let is_gone = |it: &&Object| current.inventory.object(&it.reference()).is_none();
-        if let Some(gone) = shown
+        if plan.is_none() && let Some(gone) = shown
             .premises
             .objects
             .iter()
             .find(is_gone)
-            .filter(|_| plan.is_none())
         {
             return Err(NotPlanned::Gone(gone.reference().short()));
         }

@@ -146,7 +146,7 @@ async fn host_address(
     let installation = installations
         .find(|installation| installation.name == guest.host.as_str())
         .ok_or_else(|| GuestShellError::NotConfigured(guest.host.to_string()))?;
-    if let Some(host) = api_host(installation.url.as_str()).filter(|_| is_only_host) {
+    if is_only_host && let Some(host) = api_host(installation.url.as_str()) {
         return Ok(host);
     }
     let settings = proxmox_settings(ctx, installation).await?;

@@ -206,8 +206,7 @@ impl Manifests {
             } else {
                 String::new()
             };
-            let defect = mistyped_in(file, &without_schemas(&written).unwrap_or(written))
-                .filter(|_| !text.contains("{{"));
+            let defect = if text.contains("{{") { None } else { mistyped_in(file, &without_schemas(&written).unwrap_or(written)) };
             self.defects.extend(defect.clone());
             if !text.contains("apiVersion") {
                 continue;
@@ -337,9 +336,9 @@ impl Manifests {
                 .chain([&spec["source"]])
                 .map(|source| &source["path"]);
             let namespace = app.text("/spec/destination/namespace");
-            for path in paths
+            if !namespace.is_empty() {
+for path in paths
                 .filter_map(Value::as_str)
-                .filter(|_| !namespace.is_empty())
             {
                 let path = Path::new(path);
                 destinations.push((
@@ -347,6 +346,7 @@ impl Manifests {
                     namespace.to_owned(),
                 ));
             }
+}
         }
         for manifest in &mut self.all {
             let above = destinations

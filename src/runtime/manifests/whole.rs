@@ -119,11 +119,11 @@ pub(crate) async fn readable(
 ) -> BTreeMap<ObjectRef, Value> {
     const CONCURRENT_READS: usize = 8;
     let mut manifests: BTreeMap<ObjectRef, Value> =
-        match ctx.globals.dump.clone().filter(|_| !objects.is_empty()) {
-            Some(path) => spawn_blocking(move || from_dump(&path, &objects).unwrap_or_default())
+        match ctx.globals.dump.clone() {
+            Some(path) if !objects.is_empty() => spawn_blocking(move || from_dump(&path, &objects).unwrap_or_default())
                 .await
                 .unwrap_or_default(),
-            None => {
+            _ => {
                 let reads = stream::iter(objects).map(|object: ObjectRef| async move {
                     let manifest = read_live(ctx, reader, inventory, &object).await.ok()??;
                     Some((object, manifest))

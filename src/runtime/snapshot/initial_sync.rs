@@ -49,7 +49,7 @@ pub(super) async fn receive(
     loop {
         let mut awaited = awaited::list(&inventory, ctx, &limits);
         let deadline = progress.deadline(&mut awaited, Instant::now());
-        let deadline = deadline.filter(|_| is_open);
+        let deadline = if is_open { deadline } else { None };
         let is_monitoring_read = monitoring.is_terminated();
         if deadline.is_none() && is_monitoring_read {
             break;

@@ -335,11 +335,9 @@ impl Snapshot {
     /// Proxmox VE alone.
     pub(crate) fn unread_if_expected(&self, kinds: &[Kind]) -> Option<String> {
         let inventory = &self.inventory;
-        self.unread(kinds).filter(|_| {
-            inventory.has_cluster()
+        if inventory.has_cluster()
                 && !inventory.has_descriptions()
-                && !inventory.has_only_messages()
-        })
+                && !inventory.has_only_messages() { self.unread(kinds) } else { None }
     }
 
     /// Whether the objects come from a cluster, from which more can be read.

@@ -222,10 +222,10 @@ fn missing_manifest(words: &[String]) -> Option<String> {
 
 fn spawn_error_with(line: &str, err: &io::Error, is_available: &dyn Fn(&str) -> bool) -> String {
     let words = shlex::split(line).unwrap_or_default();
-    let tool = words.first().filter(|tool| !tool.contains('/'));
-    let Some(tool) = tool.filter(|_| err.kind() == io::ErrorKind::NotFound) else {
-        return format!("cannot be started: {err}");
-    };
+let tool = match words.first() {
+Some(tool) if err.kind() == io::ErrorKind::NotFound && !tool.contains('/') => tool,
+_ => return format!("cannot be started: {err}"),
+};
     let missing = format!("{tool} is not installed (not found in PATH)");
     let shares = words.get(1).is_some_and(|verb| SHARED.contains(&&**verb));
     if tool == "oc" && shares && is_available("kubectl") {

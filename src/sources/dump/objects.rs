@@ -176,8 +176,7 @@ impl Reader {
             }
         }
         if all.is_empty() && all.skipped.is_empty() {
-            all.skipped
-                .extend(other_error.filter(|_| origin.promises_objects()));
+if origin.promises_objects() { all.skipped.extend(other_error); }
             if !has_documents && origin.promises_data() {
                 all.skipped.extend(why_no_documents(text).map(String::from));
             }

@@ -106,7 +106,7 @@ impl LogQuery {
         if let Some(since) = since {
             path.push_str(&format!("&sinceTime={since:.0}"));
         }
-        if let Some(bytes) = self.limit_bytes.filter(|_| !self.follow) {
+        if !self.follow && let Some(bytes) = self.limit_bytes {
             path.push_str(&format!("&limitBytes={bytes}"));
         }
         path
@@ -289,7 +289,7 @@ impl KubeReader {
     async fn other_kind(&self, name: &str) -> Option<ApiKind> {
         let served = self.served.read().await;
         let found = served.kinds.iter().find(|kind| *kind.name == *name);
-        found.filter(|_| Kind::parse(name).is_none()).cloned()
+        if Kind::parse(name).is_none() { found.cloned() } else { None }
     }
 
     async fn object_json(&self, reference: &ObjectRef) -> Result<Value, ReaderError> {

@@ -429,7 +429,8 @@ impl ClusterTasks {
     ) {
         let resource = kind.resource();
         let prefix = self.served.read().await.prefix(kind).map(str::to_owned);
-        let Some(prefix) = prefix.filter(|_| resource.namespaced) else {
+        let prefix = if resource.namespaced { prefix } else { None };
+let Some(prefix) = prefix else {
             let forbidden = Update::Freshness(kind, Freshness::Forbidden(denial));
             self.sender(kind).send(forbidden).await.ok();
             return tokio::time::sleep(RECHECK_INTERVAL).await;

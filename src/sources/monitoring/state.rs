@@ -174,12 +174,7 @@ impl Server {
         }
         let heard = self.alerts.heard.max(self.history.heard);
         let mut gaps = self.history.gaps("usage history");
-        gaps.extend(
-            self.alerts
-                .gaps("alerts")
-                .into_iter()
-                .filter(|_| are_alerts_used),
-        );
+if are_alerts_used { gaps.extend(self.alerts.gaps("alerts")); }
         gaps.dedup();
         let state = match (self.outage(), heard) {
             (Some((failure, retry)), _) => {

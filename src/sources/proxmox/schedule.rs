@@ -63,7 +63,8 @@ impl Slot {
     /// `None` unless it is due. Parts that are new or known to have changed come first, then those
     /// that have waited longest.
     fn urgency(&self) -> Option<(bool, Option<Instant>)> {
-        let every = self.request.every.filter(|_| !self.is_running)?;
+        if self.is_running { return None; }
+let every = self.request.every?;
         let Some((at, revision)) = self.ended else {
             return Some((false, None));
         };

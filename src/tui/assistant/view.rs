@@ -61,9 +61,9 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &mut App, id: u64) {
     let [above, below] = Layout::vertical(heights).areas(inner);
     let height = usize::from(below.height);
     let overflow = content.lines.len().saturating_sub(height);
-    let offset = match content.selected.filter(|_| question.reveals_selection) {
-        Some(line) => line.saturating_sub(height / 2),
-        None => question.offset,
+    let offset = match content.selected {
+        Some(line) if question.reveals_selection => line.saturating_sub(height / 2),
+        _ => question.offset,
     };
     let offset = offset.min(overflow);
     frame.render_widget(Paragraph::new(content.pinned), above);

@@ -318,7 +318,8 @@ pub(crate) fn command(app: &mut App, line: &str) {
         ("ctx" | "context", "") => picker::contexts(app),
         ("ctx" | "context", name) => picker::go_to_context(app, name.to_owned()),
         (word, _) if runs_program(app, word, rest) => command::begin(app, line),
-        (word, _) => match aliases::command(word).filter(|_| !names::is_kind(app, word)) {
+(word, _) if names::is_kind(app, word) => open(app, word, rest),
+(word, _) => match aliases::command(word) {
             Some(Command::Quit) => quit(app),
             Some(Command::Help) => help::open(app),
             Some(Command::Aliases) => help::open_tables(app),

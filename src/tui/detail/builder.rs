@@ -118,13 +118,10 @@ impl Lines<'_> {
         // the events of an application come from the Argo CD API instead
         let has_argo_events =
             matches!(object, Object::App(app) if self.inventory.can_ask_about(app));
-        let events: Vec<std::sync::Arc<Event>> = self
+let events: Vec<std::sync::Arc<Event>> = if has_argo_events { Vec::new() } else { self
             .inventory
             .events_about(kind, meta)
-            .into_iter()
-            .filter(|_| !has_argo_events)
-            .cloned()
-            .collect();
+            .into_iter().cloned().collect() };
         if !events.is_empty() {
             self.head(format!("Events · {}", events.len()));
         }

@@ -131,12 +131,11 @@ pub(crate) fn provisioning_steps(
     width: usize,
 ) -> Vec<Line<'static>> {
     let theme = &app.theme;
-    let claim = app
+if &*diagnosis.subject.kind != "PersistentVolumeClaim" { return Vec::new(); }
+let Some(claim) = app
         .inventory
         .claims
-        .get(&diagnosis.subject.key)
-        .filter(|_| &*diagnosis.subject.kind == "PersistentVolumeClaim");
-    let Some(claim) = claim else {
+        .get(&diagnosis.subject.key) else {
         return Vec::new();
     };
     let mut lines = Vec::new();

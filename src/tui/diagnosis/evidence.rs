@@ -64,11 +64,9 @@ pub(super) fn quoted(
     let quote = clean(&evidence.quote);
     let phrase = key_phrase_range(evidence);
     let ranges = breaks(&quote, room.saturating_sub(2));
-    let at = ranges
+let at = if phrase.is_empty() { 0 } else { ranges
         .iter()
-        .position(|range| range.end > phrase.start)
-        .filter(|_| !phrase.is_empty())
-        .unwrap_or(0);
+        .position(|range| range.end > phrase.start).unwrap_or(0) };
     let first = at
         .saturating_sub(1)
         .min(ranges.len().saturating_sub(max_lines));

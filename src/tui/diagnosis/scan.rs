@@ -181,7 +181,7 @@ fn update_guide(
         .as_ref()
         .is_some_and(|trace| trace.commit.is_some());
     guide.suspect =
-        suspect(&timeline(inventory, Some(&guide.subject), actions)).filter(|_| !has_commit);
+        if has_commit { None } else { suspect(&timeline(inventory, Some(&guide.subject), actions)) };
 }
 
 /// Returns the objects for a timeline: the selected object and, for an incident, its cause.
@@ -192,7 +192,7 @@ fn timeline_scope(app: &App) -> Vec<ObjectRef> {
         None => (current(app), PANES[app.pane] == TableId::Incidents),
         _ => (current(app), false),
     };
-    let found = app.scans.found.as_ref().filter(|_| is_incident);
+    let found = if is_incident { app.scans.found.as_ref() } else { None };
     let cause = found
         .zip(subject.as_ref())
         .and_then(|(found, subject)| found.diagnoses.get(subject)?.first())

@@ -116,7 +116,7 @@ impl Guide {
             Some(_) if was_waiting => Some(now),
             since => since.or(was_fault.then_some(now)),
         };
-        self.healthy_since = healthy_since.filter(|_| !diagnosis.fault);
+        self.healthy_since = if diagnosis.fault { None } else { healthy_since };
         let mut causes = diagnosis.causes.iter();
         self.cause = causes
             .position(|cause| before.as_ref() == Some(&name(cause)))

@@ -80,7 +80,10 @@ fn all(app: &App, guide: &Guide) -> Vec<Step> {
     let is_shown = guide.diagnosis.as_ref().is_some_and(|it| it.fault)
         && !guide.checks_focused
         && !guide.unknown;
-    let Some(cause) = guide.current().filter(|_| is_shown) else {
+    if !is_shown {
+        return Vec::new();
+    }
+let Some(cause) = guide.current() else {
         return Vec::new();
     };
     has_fix(app, guide)

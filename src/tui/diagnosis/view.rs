@@ -53,7 +53,8 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, guide: &mut Gui
         ) > 0;
         return;
     }
-    let Some(diagnosis) = guide.diagnosis.as_deref().filter(|_| !guide.unknown) else {
+    let diagnosis = if guide.unknown { None } else { guide.diagnosis.as_deref() };
+let Some(diagnosis) = diagnosis else {
         guide.scrolls = false;
         return unknown(frame, area, theme, guide);
     };
@@ -95,7 +96,7 @@ fn draw_faulty(
                 .first()
                 .is_some_and(|head| head.content == super::evidence::SELECTED)
         });
-        if let Some((offset, step)) = offset.as_deref_mut().zip(step).filter(|_| guide.shows_step) {
+        if guide.shows_step && let Some((offset, step)) = offset.as_deref_mut().zip(step) {
             // The lower half has room for the result of a check.
             *offset = step.saturating_sub(inside(area).1 / 2);
         }

@@ -271,7 +271,7 @@ pub(crate) fn on_reply(app: &mut App, FixReply { id, result }: FixReply) {
                 let proposal = &prepared.proposal;
                 let class = proposal.recreates_class().then(|| proposal.object.clone());
                 observe(app);
-                if let Some(class) = class.filter(|_| is_shown && app.modal.is_none()) {
+                if is_shown && app.modal.is_none() && let Some(class) = class {
                     operation::begin(app, Operation::RECREATE_CLASS, &[class]);
                 }
             }

@@ -174,7 +174,7 @@ fn ask(app: &mut App, run: PlaybookRun, is_check: bool) {
 /// Records that a playbook has started with this ID. A check leads to one real run.
 pub(crate) fn on_started(app: &mut App, id: u64, playbook: PlaybookCommand) {
     let playbooks = &mut app.interactive.playbooks;
-    let guest = playbooks.guest.clone().filter(|_| playbook.is_check);
+    let guest = if playbook.is_check { playbooks.guest.clone() } else { None };
     playbooks.check = guest.map(|guest| Check {
         id,
         guest,

@@ -37,7 +37,7 @@ fn on_ended(app: &mut App, status: ExitStatus, took: Duration) {
     }];
     if launch.container.is_some() {
         let failed_at_once = status.code().is_some_and(|code| code != 0) && took < FAILS_AT_ONCE;
-        app.interactive.without_shell = launch.container.filter(|_| failed_at_once);
+        app.interactive.without_shell = if failed_at_once { launch.container } else { None };
         if failed_at_once {
             let key = app.keys.key(Act::Debug);
             notice.push(format!(

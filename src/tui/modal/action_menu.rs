@@ -159,7 +159,7 @@ impl Menu {
         // a batch only offers actions that mean the same for every object
         let alone = self.objects.len() == 1;
         let chosen = self.cursor.and_then(|at| self.entries.get_mut(at));
-        if let Some(entry) = chosen.filter(|_| alone)
+        if alone && let Some(entry) = chosen
             && let Some(operation) = entry.operation()
             && let Some(current) = number(operation)
         {
@@ -190,10 +190,9 @@ impl Menu {
             None => ("enter", "show instructions"),
         });
         let number = chosen.and_then(MenuEntry::operation).and_then(number);
-        let number = number.filter(|_| self.objects.len() == 1);
-        let mut keys: Vec<_> = enter.into_iter().collect();
-        keys.push(("↑↓", "choose"));
-        keys.extend(number.map(|_| ("← →", "or digits  change the number")));
+let mut keys: Vec<_> = enter.into_iter().collect();
+keys.push(("↑↓", "choose"));
+if number.is_some() && self.objects.len() == 1 { keys.push(("← →", "or digits  change the number")); }
         keys.push(("esc", "cancel"));
         keys
     }

@@ -38,7 +38,10 @@ pub(crate) struct NoteQueue {
 impl NoteQueue {
     /// Adds a confirmed plan.
     pub(super) fn begin_plan(&mut self, id: u64, plan: &OperationPlan, reason: &str) {
-        let Some(first) = plan.targets.first().filter(|_| plan.tier > Tier::Nudge) else {
+        if plan.tier <= Tier::Nudge {
+            return;
+        }
+let Some(first) = plan.targets.first() else {
             return;
         };
         let more = match plan.targets.len() - 1 {

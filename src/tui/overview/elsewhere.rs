@@ -28,8 +28,8 @@ impl Elsewhere {
     /// Returns `None` if no namespace is selected, or the others are known to have no incident.
     pub(in crate::tui) fn of(app: &App) -> Option<Self> {
         let inventory = &app.inventory;
-        let namespace = app.namespace.as_deref();
-        let namespace = namespace.filter(|_| inventory.has_cluster())?;
+        if !inventory.has_cluster() { return None; }
+let namespace = app.namespace.as_deref()?;
         let mut found = Self {
             count: 0,
             worst: None,

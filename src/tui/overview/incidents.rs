@@ -416,7 +416,7 @@ fn details(app: &App, survey: &Scan, incident: &Incident, size: (usize, usize)) 
 
 /// Puts the number of alerts that joined an incident before a text.
 fn with_alert_count(app: &App, incident: &Incident, text: String) -> String {
-    let alerts = app.derived.alerts.as_ref().filter(|_| !incident.is_alert());
+    let alerts = if incident.is_alert() { None } else { app.derived.alerts.as_ref() };
     let count = alerts.map_or(0, |alerts| alerts.of(incident).count());
     let counted = domain::counted(count, "alert");
     match count {

@@ -50,7 +50,10 @@ fn commits(app: &App) -> Vec<(&Text, SyncedCommit<'_>)> {
             )
         });
         for (id, at, result) in done.chain(other) {
-            let Some(at) = at.filter(|_| !id.is_empty()) else {
+            if id.is_empty() {
+                continue;
+            }
+let Some(at) = at else {
                 continue;
             };
             let commit = all.entry(id).or_insert(SyncedCommit {

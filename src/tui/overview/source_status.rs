@@ -57,7 +57,10 @@ pub(in crate::tui) fn cluster(app: &App, width: u16) -> Vec<Line<'static>> {
     let sources = &app.inventory.sources;
     let status = sources.get(&SourceId::Kube);
     let has_rows = sources.values().any(|source| source.heard.is_some());
-    let Some(status) = status.filter(|_| has_rows) else {
+    if !has_rows {
+        return Vec::new();
+    }
+let Some(status) = status else {
         return Vec::new();
     };
     let found = problems(SourceId::Kube.word(), status, None, app.now);
@@ -131,8 +134,7 @@ pub(in crate::tui) fn lines(app: &App, filter: SourceFilter, width: u16) -> Vec<
     let mut out = Vec::new();
     for (id, status) in app.inventory.sources.iter() {
         let Some(name) = filter(id) else { continue };
-        let state = app.inventory.proxmox.get(name);
-        let state = state.filter(|_| proxmox(id).is_some());
+        let state = if proxmox(id).is_some() { app.inventory.proxmox.get(name) } else { None };
         for (symbol, message) in problems(name, status, state.map(|state| &**state), app.now) {
             out.extend(problem_lines(app, symbol, &message, width, MAX_ROWS));
         }

@@ -96,7 +96,10 @@ fn apply(app: &mut App, terms: Terms) {
 
 /// Applies a filter while it is typed. An incomplete expression leaves the lines as they are.
 pub(crate) fn on_edit(app: &mut App, kind: LogInput, text: &str) {
-    let Some(view) = top_log(&mut app.stack).filter(|_| kind == LogInput::Filter) else {
+    if kind != LogInput::Filter {
+        return;
+    }
+let Some(view) = top_log(&mut app.stack) else {
         return;
     };
     match Terms::parse(text, view.pods().is_some()) {

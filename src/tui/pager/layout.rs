@@ -78,7 +78,7 @@ impl TextView {
     ) -> Vec<(String, Tone)> {
         let mut parts = Vec::new();
         let (pod, container) = self.mark_widths();
-        if let Some(source) = line.source.as_ref().filter(|_| pod + container > 0) {
+        if pod + container > 0 && let Some(source) = line.source.as_ref() {
             let name = container.saturating_sub(usize::from(pod > 0));
             let name = pad(&fit_middle(&source.container, name), name, false);
             parts.push((
@@ -88,7 +88,7 @@ impl TextView {
             parts.push((pad(&name, container, true) + " │ ", Tone::Dim));
         }
         if self.time_width() > 0 {
-            let time = line.stamp.time().filter(|_| is_first_row);
+            let time = if is_first_row { line.stamp.time() } else { None };
             let local = |time| zone.to_datetime(time).strftime("%F %T%.3f").to_string();
             let time = time.map(local).unwrap_or_default();
             parts.push((pad(&time, TIME_WIDTH, false), Tone::Dim));

@@ -20,7 +20,7 @@ impl Search {
         let pattern = Pattern::literal(term, finds_json_fields);
         Self {
             term: term.to_lowercase(),
-            pattern: pattern.ok().filter(|_| !term.is_empty()),
+            pattern: if term.is_empty() { None } else { pattern.ok() },
             ..Self::default()
         }
     }

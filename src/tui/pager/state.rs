@@ -216,14 +216,14 @@ impl TextView {
     /// Returns a line as `kubectl logs` prints it, with `--prefix` if several containers are shown.
     fn exported(&self, line: &Entry) -> String {
         let is_merged = self.pods().is_some_and(PodLogs::is_merged);
-        let prefix = match line.source.as_ref().filter(|_| is_merged) {
-            Some(source) => format!("[pod/{}/{}] ", source.pod.name, source.container),
-            None => String::new(),
+        let prefix = match line.source.as_ref() {
+            Some(source) if is_merged => format!("[pod/{}/{}] ", source.pod.name, source.container),
+            _ => String::new(),
         };
         let has_times = self.log.as_ref().is_some_and(|log| log.timestamps);
-        match line.stamp.time().filter(|_| has_times) {
-            Some(time) => format!("{prefix}{time:.9} {}", line.text),
-            None => prefix + &line.text,
+        match line.stamp.time() {
+            Some(time) if has_times => format!("{prefix}{time:.9} {}", line.text),
+            _ => prefix + &line.text,
         }
     }
 }

@@ -70,7 +70,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, view: &mut Text
     }
     let (y, drawn) = draw_lines(frame, body, app, view);
     draw_remaining(frame, inner, app, view, view.lines.len() - drawn);
-    if let Some(reason) = view.end.as_ref().filter(|_| y < body.bottom()) {
+    if y < body.bottom() && let Some(reason) = view.end.as_ref() {
         let text = format!("[{}]", clean(reason));
         frame.render_widget(
             Line::styled(text, app.theme.dim()),
@@ -206,7 +206,7 @@ fn state(view: &TextView) -> String {
         });
         let mut names = log.containers.iter();
         let shown = names.position(|name| Some(name) == log.container.as_ref());
-        if let Some(at) = shown.filter(|_| log.containers.len() > 1) {
+        if log.containers.len() > 1 && let Some(at) = shown {
             parts.push(format!("container {} of {}", at + 1, log.containers.len()));
         }
         parts.extend(log.raw.then(|| "raw".into()));
@@ -334,7 +334,7 @@ fn yaml_parts(theme: &Theme, text: &str) -> Vec<(Range<usize>, Style)> {
 fn key_of(text: &str) -> Option<usize> {
     let end = match text.find(": ") {
         Some(end) => end,
-        None => text.len().checked_sub(1).filter(|_| text.ends_with(':'))?,
+None => text.strip_suffix(':')?.len(),
     };
     let quoted = text.starts_with(['"', '\'']);
     (quoted || !text[..end].contains(' ')).then_some(end)

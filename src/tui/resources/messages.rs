@@ -55,8 +55,8 @@ pub(crate) fn warning(resource: &Resource) -> Option<String> {
 /// Returns the mark for the title of a table that is current without being watched.
 pub(crate) fn polling_mark(resource: &Resource) -> Option<String> {
     let table = &resource.table;
-    let seconds = table
-        .poll_seconds
-        .filter(|_| table.freshness.is_complete())?;
+    if !table.freshness.is_complete() { return None; }
+let seconds = table
+        .poll_seconds?;
     Some(format!("listed every {seconds} s"))
 }

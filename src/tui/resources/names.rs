@@ -46,7 +46,7 @@ pub(super) fn expand<'a>(app: &App, name: &'a str) -> &'a str {
         }
         _ => in_dump(app, name).is_none(),
     };
-    aliases::table(name).filter(|_| is_free()).unwrap_or(name)
+match aliases::table(name) { Some(table) if is_free() => table, _ => name, }
 }
 
 /// Whether a kind of the cluster or the dump has this name.

@@ -51,8 +51,8 @@ pub(super) fn follow(app: &mut App) {
 /// Returns the freshness of a kind in the selected namespace, or in all if none is selected.
 pub(crate) fn freshness(app: &App, kind: Kind) -> Freshness {
     let whole = app.inventory.freshness(kind);
-    let selected = app.namespace.as_deref();
-    let Some(selected) = selected.filter(|_| kind.resource().namespaced) else {
+    let selected = if kind.resource().namespaced { app.namespace.as_deref() } else { None };
+let Some(selected) = selected else {
         return match whole {
             // the denial may be that of a namespace that was selected before
             Freshness::Forbidden(denial) => Freshness::Forbidden(Denial {

@@ -67,14 +67,13 @@ impl Filter {
             let mut passes =
                 |row: &u32| matches(term, index, *row, table, cache) != term.is_exclusion;
             // literal matches take priority; match fuzzily only if there are none
-            match term.fuzzy_word().filter(|_| !rows.iter().any(&mut passes)) {
-                None => rows.retain(passes),
-                Some(word) => {
-                    let fuzzy = FuzzyWord::new(word);
-                    fuzzy.keep(index, rows, table, cache);
-                    self.fuzzy.push(fuzzy);
-                }
-            }
+if let Some(word) = term.fuzzy_word() && !rows.iter().any(&mut passes) {
+let fuzzy = FuzzyWord::new(word);
+fuzzy.keep(index, rows, table, cache);
+self.fuzzy.push(fuzzy);
+} else {
+rows.retain(passes);
+}
         }
     }
 
@@ -104,13 +103,9 @@ impl Filter {
             Test::Column(at, needle) if *at == column => needle.marks(text),
             _ => Vec::new(),
         });
-        let fuzzy = self
-            .fuzzy
-            .iter()
-            .filter(|_| searched && columns[column].names);
-        literal
-            .chain(fuzzy.flat_map(|word| word.marks(text)))
-            .collect()
+let mut marks: Vec<_> = literal.collect();
+if searched && columns[column].names { marks.extend(self.fuzzy.iter().flat_map(|word| word.marks(text))); }
+marks
     }
 }
 

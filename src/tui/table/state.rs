@@ -129,7 +129,7 @@ impl TableScreen {
 
     /// Returns the object whose pods the table lists. They are shown whatever namespace is selected.
     pub(crate) fn pods_of(&self) -> Option<&ObjectRef> {
-        self.scope.first().filter(|_| self.view == TableId::Pods)
+        if self.view == TableId::Pods { self.scope.first() } else { None }
     }
 
     /// Returns an empty table of the same kind, with the same selector, filter and order.
@@ -203,7 +203,7 @@ impl TableScreen {
             return;
         }
         let pods_of = self.pods_of().cloned();
-        let namespace = namespace.filter(|_| pods_of.is_none());
+        let namespace = if pods_of.is_none() { namespace } else { None };
         // keep the server-side rows until all pods are loaded
         let early = self.view == TableId::Pods
             && self.selector.is_none()
@@ -432,9 +432,8 @@ impl TableScreen {
         let is_group = self
             .group_at(at)
             .is_some_and(|group| group.only().is_none());
-        self.list
-            .object(at)
-            .filter(|_| self.view != TableId::Journal && !is_group)
+        if self.view == TableId::Journal || is_group { None } else { self.list
+            .object(at) }
     }
 
     /// Returns the group of the row at `at`, if the rows are groups of findings.

@@ -151,9 +151,11 @@ async fn edit(
             reason: named.status.label(),
         },
     };
-    let Some(object) = named
+    if named.status == ObjectStatus::Absent {
+        return unchecked;
+    }
+let Some(object) = named
         .reference
-        .filter(|_| named.status != ObjectStatus::Absent)
     else {
         return unchecked;
     };

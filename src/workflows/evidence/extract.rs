@@ -59,7 +59,8 @@ fn write(entry: &Value) -> Option<String> {
 /// Returns the paths in a `fieldsV1` tree, down to a depth.
 fn paths(above: &str, fields: &Value, depth: usize) -> Vec<String> {
     let children = fields.as_object().into_iter().flatten();
-    let below = children.filter(|_| depth > 0).filter_map(|(key, child)| {
+let below = children.filter_map(|(key, child)| {
+let depth_below = depth.checked_sub(1)?;
         let path = match key.split_once(':')? {
             ("f", name) if above.is_empty() => name.to_owned(),
             ("f", name) => format!("{above}.{name}"),
@@ -70,7 +71,7 @@ fn paths(above: &str, fields: &Value, depth: usize) -> Vec<String> {
             // The items of a set are values.
             _ => return None,
         };
-        Some(paths(&path, child, depth - 1))
+Some(paths(&path, child, depth_below))
     });
     let below: Vec<String> = below.flatten().collect();
     match below.is_empty() && !above.is_empty() {

@@ -123,9 +123,9 @@ impl LiveReader {
     /// Returns the API path of a list. Every kind read here forms its plural by appending `s`.
     fn path(&self, prefix: &str, kind: &str, namespaced: bool) -> String {
         let plural = format!("{}s", kind.to_lowercase());
-        match self.namespace.as_deref().filter(|_| namespaced) {
-            Some(namespace) => format!("{prefix}/namespaces/{namespace}/{plural}"),
-            None => format!("{prefix}/{plural}"),
+        match self.namespace.as_deref() {
+            Some(namespace) if namespaced => format!("{prefix}/namespaces/{namespace}/{plural}"),
+            _ => format!("{prefix}/{plural}"),
         }
     }
 

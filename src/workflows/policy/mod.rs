@@ -38,12 +38,7 @@ pub(crate) async fn evaluate_with_repo(
     repo: Option<PathBuf>,
     now: Time,
 ) -> Judgement {
-    let checkout = ctx
-        .globals
-        .dump
-        .as_deref()
-        .filter(|_| inventory.is_unapplied());
-    if let Some(manifests) = checkout.and_then(|path| Manifests::read(path, CacheMode::Cached)) {
+if inventory.is_unapplied() && let Some(checkout) = ctx.globals.dump.as_deref() && let Some(manifests) = Manifests::read(checkout, CacheMode::Cached) {
         return evaluate_manifests(ctx, &manifests, namespace.as_deref(), now).judgement;
     }
     let mut inputs = inputs::read(

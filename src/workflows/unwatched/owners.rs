@@ -54,7 +54,7 @@ pub(super) async fn with_controllers(
     object: &ObjectRef,
 ) -> Result<Vec<Object>, LookupError> {
     let (mut chain, mut next) = (Vec::new(), Some(object.clone()));
-    while let Some(object) = next.take().filter(|_| chain.len() < MAX_DEPTH) {
+    while chain.len() < MAX_DEPTH && let Some(object) = next.take() {
         let found = match inventory.object(&object) {
             Some(found) => found,
             None => match fetch(reader, inventory, &object).await {

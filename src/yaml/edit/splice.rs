@@ -66,8 +66,7 @@ impl Splicer<'_> {
             },
         ) = (self.syntax, self.node);
         let source = &syntax.text()[start..end];
-        let quoted = new.as_str().and_then(|new| style::quoted_like(source, new));
-        let quoted = quoted.filter(|_| old.is_string());
+        let quoted = if old.is_string() { new.as_str().and_then(|new| style::quoted_like(source, new)) } else { None };
         let Block { inline, body } = match quoted {
             None if !self.node.in_flow => self.block(old, new),
             _ => Block {

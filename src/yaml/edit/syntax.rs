@@ -84,7 +84,7 @@ impl Syntax {
             start = self.next_token(head);
         } else {
             start = self.0.query_pretty(&route)?.location.byte_span.0;
-            let dash = self.dash(parent, start).filter(|_| !in_flow);
+            let dash = if in_flow { None } else { self.dash(parent, start) };
             (entry, head) = dash.map_or((start, start), |dash| (dash, dash + 1));
         }
         let (start, end) = match self.0.query_exact(&route)? {

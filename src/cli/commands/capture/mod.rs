@@ -277,9 +277,9 @@ async fn applications(snapshot: &Snapshot, ctx: &Ctx) -> (BTreeMap<Text, Vec<Cap
 
 /// Says why no alerts were read, if there is a server.
 fn print_missing_alerts(snapshot: &Snapshot) {
-    let inventory = &snapshot.inventory;
-    let servers = inventory.monitoring().servers();
-    for (server, status) in servers.filter(|_| inventory.monitoring().alerts.is_none()) {
+let monitoring = snapshot.inventory.monitoring();
+if monitoring.alerts.is_some() { return; }
+for (server, status) in monitoring.servers() {
         if let SourceState::Refused { why, .. }
         | SourceState::Unreachable { why, .. }
         | SourceState::Limited { why, .. } = &status.state

@@ -139,8 +139,7 @@ fn references(ctx: &Ctx) -> Vec<(String, &'static str, crate::config::SecretRef)
     }
     for (name, section) in ctx.config.monitoring() {
         for (secret_kind, secret) in [("token", &section.token), ("password", &section.password)] {
-            let secret = secret.clone().filter(|_| section.enabled);
-            out.extend(secret.map(|secret| (name.to_owned(), secret_kind, secret)));
+if section.enabled && let Some(secret) = secret { out.push((name.to_owned(), secret_kind, secret.clone())); }
         }
     }
     out

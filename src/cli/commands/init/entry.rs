@@ -117,7 +117,7 @@ impl ConfigEntry {
             }
         }
         // the comments of a removed key move above the address
-        if let Some(mut url) = table.key_mut("url").filter(|_| !comments.is_empty()) {
+        if !comments.is_empty() && let Some(mut url) = table.key_mut("url") {
             let own = raw(url.leaf_decor().prefix()).to_owned();
             url.leaf_decor_mut().set_prefix(comments + &own);
         }

@@ -52,7 +52,7 @@ pub(crate) async fn run(args: &PolicyArgs, ctx: &Ctx) -> Exit {
     };
     let namespace = ctx.globals.namespace.clone();
     // a cluster that has failed would fail each further request, perhaps slowly
-    let reader = snapshot.reader().filter(|_| snapshot.unread(&[]).is_none());
+    let reader = if snapshot.unread(&[]).is_none() { snapshot.reader() } else { None };
     let now = snapshot.now;
     let mut undeployed = Vec::new();
     let located = match &snapshot.manifests {

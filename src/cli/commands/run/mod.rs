@@ -189,16 +189,16 @@ async fn authorize(
             }
         }
     };
-    match args.learn.as_ref().filter(|_| needs.confirmation) {
-        Some(pattern) if !needs.can_be_approved => {
-            complain!("redbutton: not approved: {pattern} ({REACHES_DATA})");
-        }
-        Some(pattern) => match learn(ctx, pattern, "allowed at the shell") {
-            Ok(()) => complain!("redbutton: approved from now on: {pattern}"),
-            Err(err) => complain!("redbutton: {err}"),
-        },
-        None => {}
-    }
+if needs.confirmation && let Some(pattern) = args.learn.as_ref() {
+if needs.can_be_approved {
+match learn(ctx, pattern, "allowed at the shell") {
+Ok(()) => complain!("redbutton: approved from now on: {pattern}"),
+Err(err) => complain!("redbutton: {err}"),
+}
+} else {
+complain!("redbutton: not approved: {pattern} ({REACHES_DATA})");
+}
+}
     Ok(authorized)
 }
 
@@ -256,7 +256,7 @@ fn check_can_ask(judgement: &Judgement, reason: &str) -> Result<(), Exit> {
         );
         return Err(Exit::Critical);
     }
-    if let Some(err) = subprocess::missing(line).filter(|_| !judgement.shell) {
+    if !judgement.shell && let Some(err) = subprocess::missing(line) {
         complain!("redbutton: {err}; nothing was run");
         return Err(Exit::Unreadable);
     }

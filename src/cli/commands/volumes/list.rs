@@ -59,7 +59,8 @@ impl Row {
             None
         };
         let rebind = format!("`redbutton volumes rebind {}`", pv.meta.name());
-        let note = match bound_pvc(inventory, pv).filter(|_| !is_kept(pv)) {
+        let pvc_to_keep = if is_kept(pv) { None } else { bound_pvc(inventory, pv) };
+let note = match pvc_to_keep {
             _ if unkept.is_some() => "it had lost Retain, and its data was deleted".into(),
             _ if is_deleted => format!(
                 "only the journal has its PV, and its data may be gone: {rebind} creates the PV again"

@@ -209,9 +209,8 @@ pub(crate) fn report(
     let (inventory, only) = (&snapshot.inventory, ctx.globals.namespace.as_deref());
     let identity = &inventory.identity;
     let nodes = capacity::nodes(inventory, &ctx.profile);
-    let no_pods = snapshot
-        .unread(&[Kind::Pod])
-        .filter(|_| inventory.has_cluster());
+    let no_pods = if inventory.has_cluster() { snapshot
+        .unread(&[Kind::Pod]) } else { None };
     let mut unread = inventory.read_record().lines();
     unread.extend(unlisted_kinds(inventory));
     // a dump that lacks a kind records no reason for it

@@ -34,7 +34,7 @@ impl UpgradeList {
             found
                 .pending
                 .retain(|upgrade| upgrade.object.key.namespace == namespace);
-            let reason = operators_not_checked(inventory).filter(|_| !is_unavailable);
+            let reason = if is_unavailable { None } else { operators_not_checked(inventory) };
             found.not_checked = reason.into_iter().collect();
         }
         let lines = found.pending.into_iter().map(|upgrade| UpgradeLine {

@@ -102,9 +102,8 @@ impl Account<'_> {
 /// Returns the SCCs that the role of a binding allows, or `None` if the role was not read.
 fn bound_sccs(inventory: &Inventory, binding: &Custom, sccs: &[Scc<'_>]) -> Option<Vec<String>> {
     let (kind, name) = (binding.text("roleRef.kind")?, binding.text("roleRef.name")?);
-    if let Some(scc) = name
+    if kind == "ClusterRole" && let Some(scc) = name
         .strip_prefix(ROLE_PREFIX)
-        .filter(|_| kind == "ClusterRole")
     {
         return Some(vec![scc.into()]);
     }

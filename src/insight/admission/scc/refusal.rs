@@ -69,9 +69,9 @@ impl<'a> SccRefusal<'a> {
     pub(crate) fn abridged(self) -> String {
         let has_reasons = self.0.contains("Invalid value")
             || self.0.matches("Forbidden: ").count() > self.0.matches(NOT_USABLE).count();
-        match UNUSABLE_ENTRIES.as_ref().filter(|_| has_reasons) {
-            Some(entries) => entries.replace_all(self.0, "…").into(),
-            None => self.0.into(),
+        match UNUSABLE_ENTRIES.as_ref() {
+            Some(entries) if has_reasons => entries.replace_all(self.0, "…").into(),
+            _ => self.0.into(),
         }
     }
 

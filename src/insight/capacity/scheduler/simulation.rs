@@ -85,7 +85,7 @@ impl<'s, 'a> Simulation<'s, 'a> {
     /// Removes a pod of the snapshot. Returns whether it was still there.
     pub(crate) fn remove(&mut self, pod: &Pod) -> bool {
         let was_there = self.removed.insert(pod);
-        if let Some(node) = self.snapshot.node_of(pod).filter(|_| was_there) {
+        if was_there && let Some(node) = self.snapshot.node_of(pod) {
             self.release(node, &amounts(self.snapshot, [pod]), 1);
         }
         was_there

@@ -24,8 +24,7 @@ impl<'a> Skew<'a> {
     }
 
     fn update_minimum(&mut self) {
-        let minimum = self.counts.values().min().filter(|_| !self.lacks_domains());
-        self.minimum = minimum.copied().unwrap_or(0);
+self.minimum = if self.lacks_domains() { 0 } else { self.counts.values().min().copied().unwrap_or(0) };
     }
 
     /// The domain of a node that the constraint includes.
@@ -73,9 +72,9 @@ impl<'s, 'a> Topology<'s, 'a> {
                     && (!rule.honors_taints || tolerates(at))
             };
             let domain = |at| {
-                snapshot
-                    .domain(at, &rule.topology_key)
-                    .filter(|_| includes(at))
+                let domain = snapshot
+                    .domain(at, &rule.topology_key)?;
+includes(at).then_some(domain)
             };
             let included: Vec<_> = (0..snapshot.nodes.len()).map(domain).collect();
             Skew {
@@ -129,7 +128,8 @@ impl<'s, 'a> Topology<'s, 'a> {
                         .or_default() += change;
                 }
             }
-            for term in self.affinity.iter().filter(|_| relation.attracts) {
+            if relation.attracts {
+for term in self.affinity.iter() {
                 if let Some(domain) = self.snapshot.domain(node, &term.topology_key) {
                     *self
                         .attracting
@@ -137,6 +137,7 @@ impl<'s, 'a> Topology<'s, 'a> {
                         .or_default() += change;
                 }
             }
+}
             for &at in &relation.counted_by {
                 let skew = &mut self.skews[at];
                 if let Some(domain) = skew.included[node] {

@@ -205,7 +205,8 @@ pub(crate) fn quote_named_fields(inventory: &Inventory, cause: &mut Cause) {
 }
 
 fn scalar(object: &Custom, path: &str) -> Option<Evidence> {
-    let text = match object.at(path).filter(|_| !is_secret_name(path))? {
+    if is_secret_name(path) { return None; }
+let text = match object.at(path)? {
         Value::String(text) if !text.contains(['\n', '@']) => text.clone(),
         value @ (Value::Bool(_) | Value::Number(_)) => value.to_string(),
         _ => return None,

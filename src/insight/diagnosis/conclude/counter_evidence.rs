@@ -25,10 +25,10 @@ pub(super) fn weigh(cx: &Context<'_>, finding: &mut Finding) {
 
 fn counter_evidence_for(cx: &Context<'_>, finding: &Finding) -> Option<Evidence> {
     let pod = || {
-        cx.inventory()
+        if &*finding.object.kind != "Pod" { return None; }
+cx.inventory()
             .pods
             .get(&finding.object.key)
-            .filter(|_| &*finding.object.kind == "Pod")
     };
     match &*finding.cause {
         causes::PROVISIONER_NOT_RUNNING

@@ -196,7 +196,7 @@ fn pod_evidence(cx: &Context<'_>, pod: &Pod) -> Vec<Evidence> {
             evidence.push(field(&object, &path("lastState.terminated"), text));
             let container = pod.spec.container(&status.name);
             let limit = container.and_then(|container| container.limits.get("memory"));
-            if let Some(limit) = limit.filter(|_| end.exit_code == EXIT_SIGKILL) {
+            if end.exit_code == EXIT_SIGKILL && let Some(limit) = limit {
                 let path = format!("spec.containers[{}].resources.limits.memory", status.name);
                 evidence.push(field(&object, &path, limit.in_manifest()));
             }

@@ -95,7 +95,10 @@ fn after_refusal(cx: &Context<'_>, finding: &mut Finding) {
         .and_then(|it| it.split_once('/'));
     let pvc = key.and_then(|(namespace, name)| inventory.claims.find(namespace, name));
     let pv = pvc.and_then(|pvc| inventory.volumes.find("", &pvc.volume));
-    let Some(pv) = pv.filter(|_| !is_elsewhere) else {
+    if is_elsewhere {
+        return;
+    }
+let Some(pv) = pv else {
         return;
     };
     if is_kept(pv) {

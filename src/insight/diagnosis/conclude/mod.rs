@@ -63,7 +63,7 @@ pub(super) fn settle(cx: &mut Context<'_>, fault: bool) -> Vec<Finding> {
         kept::look_up(cx, finding);
         scc::look_up(cx.inventory(), finding);
     }
-    if let Some(first) = findings.first_mut().filter(|_| fault) {
+    if fault && let Some(first) = findings.first_mut() {
         mention::add(cx, first);
     }
     // A cause that cannot say what to change is at most possible. The order stays.
@@ -91,7 +91,7 @@ pub(super) fn describe(
         .iter_mut()
         .map(|finding| cause(cx, subject, finding))
         .collect();
-    if let Some((first, finding)) = causes.first_mut().zip(findings.first()).filter(|_| fault) {
+    if fault && let Some((first, finding)) = causes.first_mut().zip(findings.first()) {
         own_error::show(cx, finding, first);
         leads::name_in(cx, finding, first);
         circumstances::add(cx, finding, first);

@@ -88,7 +88,8 @@ fn driver_configuration(cx: &Context<'_>, object: &ObjectRef) -> Option<String> 
         Object::Workload(workload) => workload.template.clone(),
         _ => return None,
     };
-    csi_drivers::configuration(&spec).filter(|_| csi_drivers::is_driver(&spec))
+    if !csi_drivers::is_driver(&spec) { return None; }
+csi_drivers::configuration(&spec)
 }
 
 fn webhook_configuration(inventory: &Inventory, finding: &Finding) -> Option<ObjectRef> {
@@ -127,23 +128,21 @@ fn provisioner(cx: &Context<'_>, object: &ObjectRef) -> Option<ObjectRef> {
 
 /// Returns the PVC of a pod that has exactly one.
 fn only_pvc(inventory: &Inventory, object: &ObjectRef) -> Option<ObjectRef> {
-    let pod = inventory
+    if object.kind != "Pod" { return None; }
+let pod = inventory
         .pods
-        .get(&object.key)
-        .filter(|_| object.kind == "Pod")?;
+        .get(&object.key)?;
     let mut claims = pod.claims();
-    let only = claims.next().filter(|_| claims.next().is_none())?;
+    let only = claims.next()?;
+if claims.next().is_some() { return None; }
     Some(Kind::Claim.at(&only))
 }
 
 /// Returns the object to fix. For a pod, that is its workload or the operator resource that owns
 /// it.
 pub(super) fn object_to_change(inventory: &Inventory, finding: &Finding) -> ObjectRef {
-    let pod = inventory
-        .pods
-        .get(&finding.object.key)
-        .filter(|_| finding.object.kind == "Pod");
-    let Some(pod) = pod.filter(|_| finding.cause != causes::FINALIZER_STUCK) else {
+if finding.object.kind != "Pod" || finding.cause == causes::FINALIZER_STUCK { return finding.object.clone(); }
+let Some(pod) = inventory.pods.get(&finding.object.key) else {
         return finding.object.clone();
     };
     let workload = inventory.workload_of(&finding.object);
@@ -180,7 +179,7 @@ pub(super) fn to_template(cx: &Context<'_>, cause: &mut Cause) {
     let fix = &mut cause.fix;
     if let Some((source, field)) = sources.take(MAX_GENERATIONS).last() {
         let is_named = fix.steps.iter().any(|step| step.contains(&field));
-        if let Some(step) = fix.steps.first_mut().filter(|_| !is_named) {
+        if !is_named && let Some(step) = fix.steps.first_mut() {
             let (source, generated) = (name(&source), name(&cause.object));
             *step = format!("In {field} of {source}, which generates {generated}: {step}");
             fix.summary.clone_from(step);

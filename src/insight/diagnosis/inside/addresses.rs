@@ -71,7 +71,10 @@ fn assess_name(
     let own_error = query.error.as_ref();
     let own_error = own_error.filter(|error| Fault::of_text(&error.quote).is_lookup());
     let error = own_error.or(inspection.lookup_error.as_ref());
-    let Some(error) = error.filter(|_| result == CheckResult::Fail) else {
+    if result != CheckResult::Fail {
+        return;
+    }
+let Some(error) = error else {
         return;
     };
     let mut facts = vec![("host", host.as_str())];

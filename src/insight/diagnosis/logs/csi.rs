@@ -135,7 +135,8 @@ struct Calls<'a> {
 
 impl<'a> Calls<'a> {
     fn operation(&self, line: &str) -> Option<Operation> {
-        operation_in(line).or(self.announced.filter(|_| line.contains("GRPC ")))
+        let announced = if line.contains("GRPC ") { self.announced } else { None };
+operation_in(line).or(announced)
     }
 
     fn request(&mut self, line: &'a str) {

@@ -260,8 +260,8 @@ fn only_stopped_provisioner(cx: &Context<'_>, driver: &str) -> Option<Arc<Worklo
             && provisions(&deployment.template)
             && !belongs_to_other_driver(cx, &deployment.meta.key, &deployment.template, driver)
     });
-    let first = stopped.next().cloned();
-    first.filter(|_| stopped.next().is_none())
+let first = stopped.next().cloned()?;
+stopped.next().is_none().then_some(first)
 }
 
 /// Returns the pods of a driver on the nodes that a message names.

@@ -33,7 +33,8 @@ pub(crate) fn instead_of(inventory: &Inventory, missing: &ObjectRef) -> Option<S
     let kind = kind.trim_start_matches("Cluster");
     let namespaces = inventory.namespaces.iter().map(|other| other.meta.name());
     let mut holders = namespaces.filter(|other| exists(kind, other));
-    let only = holders.next().filter(|_| holders.next().is_none())?;
+    let only = holders.next()?;
+if holders.next().is_some() { return None; }
     Some(format!("{kind} {name} in namespace {only}"))
 }
 

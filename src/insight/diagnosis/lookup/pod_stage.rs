@@ -325,7 +325,10 @@ fn cannot_start(cx: &Context<'_>, pod: &Pod) -> bool {
         "timed out waiting for the condition",
     ];
     let events = cx.events("Pod", pod);
-    let Some(last) = events.last().filter(|_| pod.phase == "Pending") else {
+    if pod.phase != "Pending" {
+        return false;
+    }
+let Some(last) = events.last() else {
         return false;
     };
     let failure = events.iter().rfind(|event| {

@@ -198,18 +198,18 @@ pub(crate) fn misconfiguration(
     }
     if failure.name == "liveness" && unreachable {
         // It killed the container as early as it could, with no startup probe to delay it.
-        let end = status
-            .last_termination()
-            .filter(|_| failure.container.startup.is_none())?;
+        if failure.container.startup.is_some() { return None; }
+let end = status
+            .last_termination()?;
         let lived = end.finished?.duration_since(end.started?).as_secs();
         let allowed = probe.allowance();
         // The kubelet waits up to 30 s after it sends the signal.
         let is_early = lived <= allowed + i64::from(probe.period) + 30;
-        return plain("timing", confidence::STRONG, &allowed.to_string()).filter(|_| is_early);
+        return if is_early { plain("timing", confidence::STRONG, &allowed.to_string()) } else { None };
     }
     let times_out =
         failure.name != "startup" && has_any(event, &["Client.Timeout", "timed out after"]);
-    plain("timeout", confidence::LIKELY, "").filter(|_| times_out && probe.timeout <= 1)
+    if times_out && probe.timeout <= 1 { plain("timeout", confidence::LIKELY, "") } else { None }
 }
 
 /// Returns the line in which a container said that it listens on a port, before the probe gave up.

@@ -108,11 +108,7 @@ pub(crate) fn facts(error: &Repeated) -> Vec<(&'static str, String)> {
         ("last", moment(course.last)),
     ];
     // At the start of a log, every line is unusual.
-    let before = course
-        .before
-        .as_deref()
-        .filter(|_| course.onset == Onset::New);
-    facts.extend(before.map(|text| ("before", line::message(text))));
+if course.onset == Onset::New && let Some(before) = course.before.as_deref() { facts.push(("before", line::message(before))); }
     facts
 }
 

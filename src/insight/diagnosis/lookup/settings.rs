@@ -77,7 +77,8 @@ impl Setting {
     pub(crate) fn names(&self) -> impl Iterator<Item = &str> {
         let is_plain = self.variable().is_none() && !self.is_code;
         let words = self.text().split([' ', '\t', '=', ':']).enumerate();
-        let names = words.filter(move |_| is_plain).filter_map(|(nth, word)| {
+let names = words.filter_map(move |(nth, word)| {
+if !is_plain { return None; }
             let is_directive = nth == 0 && self.source != Source::Command;
             word.strip_prefix("--").or(is_directive.then_some(word))
         });
@@ -387,7 +388,7 @@ impl<'a> Settings<'a> {
             return Vec::new();
         };
         let beside = self.port_beside(host);
-        let setting = beside.filter(|_| !has_word(host.text(), &port.to_string()));
+        let setting = if has_word(host.text(), &port.to_string()) { None } else { beside };
         // A client often has the container's port in place of the Service's.
         let is_target = |own: &&ServicePort| ports::target(own) == port.to_string();
         let meant = service.ports.iter().find(is_target);
@@ -424,8 +425,8 @@ pub(crate) fn command(container: &Container) -> impl Iterator<Item = &str> {
 }
 
 fn secret_address(cx: &Context<'_>, (object, key): &Holder) -> Option<Endpoint> {
-    let secret = Some(&object.key).filter(|_| object.kind == "Secret")?;
-    let data = cx.inventory().secret_data(secret).found()?;
+if object.kind != "Secret" { return None; }
+let data = cx.inventory().secret_data(&object.key).found()?;
     let (host, port) = data.values.get(key)?.as_ref()?.address.as_ref()?;
     Some(Endpoint {
         host: host.to_string(),

@@ -35,7 +35,8 @@ impl Share {
                 .is_none_or(|at| at.mount.volume == volume.name)
         });
         let mut shares = volumes.filter_map(|volume| Self::of(inventory, pod, &volume.source));
-        shares.next().filter(|_| shares.next().is_none())
+        let only = shares.next()?;
+shares.next().is_none().then_some(only)
     }
 
     fn of(inventory: &Inventory, pod: &Pod, source: &VolumeSource) -> Option<Self> {

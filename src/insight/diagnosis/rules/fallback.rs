@@ -61,9 +61,9 @@ fn owner_status(cx: &Context<'_>, object: &Object) -> Option<Evidence> {
         status::of(inventory, &owner, cx.case.now),
         Status::Failing(_)
     );
-    let messages = conditions::status_evidence(&owner)
-        .into_iter()
-        .filter(|_| is_failing);
+    if !is_failing { return None; }
+let messages = conditions::status_evidence(&owner)
+        .into_iter();
     messages.max_by_key(|message| message.quote.len())
 }
 

@@ -33,7 +33,10 @@ pub(crate) fn held_by_container(cx: &mut Context<'_>, job: &Job, pod: &Pod) -> b
     let is_late = end
         .finished
         .is_some_and(|at| cx.is_older_than(at, LAST_CONTAINER_GRACE));
-    let Some(running) = running.filter(|_| is_late && end.exit_code == 0) else {
+    if !is_late || end.exit_code != 0 {
+        return false;
+    }
+let Some(running) = running else {
         return false;
     };
     let path = format!("status.containerStatuses[{}].state", running.name);

@@ -175,7 +175,7 @@ fn rollout(cx: &Context<'_>, pod: &Pod, finding: &Finding) -> Option<Lead> {
 /// counts only if it added the failing container, or if the error is about its area.
 fn admitted(inventory: &Inventory, pod: &Pod, finding: &Finding) -> Option<Lead> {
     let (areas, container) = (areas(finding), finding.facts.get("container"));
-    let container = container.filter(|_| pod.node.is_some());
+    let container = if pod.node.is_some() { container } else { None };
     let bears_on_failure = |difference: &Difference| {
         let is_injected = difference.area == Area::Container && difference.change == Delta::Added;
         container.is_none_or(|name| difference.affects(name))

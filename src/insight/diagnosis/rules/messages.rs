@@ -90,11 +90,11 @@ fn warnings<'a>(cx: &Context<'a>, object: &ObjectRef) -> Vec<&'a Event> {
 /// Returns the first pod of the same name, but for its suffix, that has the same warnings.
 fn first_replica(cx: &Context<'_>, object: &ObjectRef) -> ObjectRef {
     fn stem(pod: &ObjectRef) -> Option<(&str, &str)> {
-        let (stem, suffix) = pod
+        if pod.kind != "Pod" { return None; }
+let (stem, suffix) = pod
             .key
             .name
-            .rsplit_once('-')
-            .filter(|_| pod.kind == "Pod")?;
+            .rsplit_once('-')?;
         let is_generated = suffix.len() == 5 && !suffix.contains(['a', 'e', 'i', 'o', 'u']);
         (is_generated || suffix.parse::<u16>().is_ok()).then_some((&*pod.key.namespace, stem))
     }

@@ -97,8 +97,8 @@ fn leaves_no_room(
 /// Checks the quotas for a Secret, ConfigMap or PVC that a finding reports as missing.
 pub(crate) fn behind_finding(cx: &mut Context<'_>, found: &Finding) {
     for (cause, kind, fact) in MISSING {
-        let name = found.facts.get(fact).filter(|_| found.cause == cause);
-        let Some(name) = name.filter(|_| found.confidence >= confidence::POSSIBLE) else {
+if found.cause != cause || found.confidence < confidence::POSSIBLE { continue; }
+let Some(name) = found.facts.get(fact) else {
             continue;
         };
         let key = Key::new(&found.object.key.namespace, name);

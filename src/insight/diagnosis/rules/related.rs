@@ -74,10 +74,12 @@ fn missing_reference(
 ) {
     let (reference, name) = (object.reference(), &missing.key.name);
     let is_named = |problem: &&Problem| words::contains_word(&problem.text, name);
-    let Some(problem) = problems
+    if name == object.meta.name() {
+        return;
+    }
+let Some(problem) = problems
         .iter()
         .find(is_named)
-        .filter(|_| name != object.meta.name())
     else {
         return;
     };
@@ -106,9 +108,11 @@ pub(crate) fn examine(
 ) -> bool {
     let (graph, reference) = (cx.graph(), object.reference());
     let mut related = graph.targets(&reference, Relation::RefersTo);
-    for named in related.iter().filter(|_| !is_matched) {
+    if !is_matched {
+for named in related.iter() {
         missing_reference(cx, object, named, problems);
     }
+}
     let secrets = related.iter().filter(|named| named.kind == "Secret");
     let writers: Vec<_> = secrets
         .flat_map(|secret| graph.writers_of(&secret.key))

@@ -159,7 +159,10 @@ pub(crate) fn creation(cx: &mut Context<'_>, workload: &Workload) -> bool {
     // Report the rejection even if no runbook matches its message.
     let lacks_pods = workload.current < workload.desired;
     let event =
-        || last_refusal(cx, workload.kind.kind().as_str(), &workload.meta).filter(|_| lacks_pods);
+        || {
+let refusal = last_refusal(cx, workload.kind.kind().as_str(), &workload.meta)?;
+lacks_pods.then_some(refusal)
+};
     let Some(signal) = failure(workload).or_else(event) else {
         return false;
     };
@@ -187,9 +190,9 @@ fn refused(cx: &mut Context<'_>, workload: &Workload) -> usize {
 /// Returns the condition in which a controller reports that it cannot create a pod.
 fn failure(workload: &Workload) -> Option<Signal> {
     let conditions = workload.conditions.as_slice();
-    let failure = conditions
-        .condition("ReplicaFailure")
-        .filter(|_| workload.is_refused())?;
+    if !workload.is_refused() { return None; }
+let failure = conditions
+        .condition("ReplicaFailure")?;
     Some(Signal::field(
         &workload.reference(),
         format!("event:{}", failure.reason),

@@ -240,7 +240,8 @@ fn unknown_topic_error(topic: &str) -> Option<String> {
     let (name, known) = if is_word && !TOPIC_PREFIXES.contains(&family) {
         (family, &TOPIC_PREFIXES[..])
     } else {
-        let topics = Topics::new(topic).ok().filter(|_| family == "log")?;
+        if family != "log" { return None; }
+let topics = Topics::new(topic).ok()?;
         let is_met = LOG_TOPICS.iter().any(|log| topics.has(log));
         (!is_met).then_some((topic, &LOG_TOPICS[..]))?
     };

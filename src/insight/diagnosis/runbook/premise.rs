@@ -71,6 +71,7 @@ impl Premise {
         let holds = |condition: &Condition| {
             value(&condition.fact).is_some_and(|value| condition.expression.is_match(&value))
         };
-        check_all(&self.when, value).filter(|_| !self.unless.iter().any(holds))
+        let unrefuted = check_all(&self.when, value)?;
+(!self.unless.iter().any(holds)).then_some(unrefuted)
     }
 }

@@ -221,10 +221,8 @@ fn parse(word: &str, bare: bool) -> Option<(&str, Option<i32>)> {
         Some((_, rest)) => (true, rest.trim_start_matches('/')),
         None => (false, word),
     };
-    let rest = rest
-        .rsplit_once('@')
-        .filter(|_| is_url)
-        .map_or(rest, |(_, after)| after);
+let rest = match rest
+        .rsplit_once('@') { Some((_, after)) if is_url => after, _ => rest, };
     let authority = if is_url {
         rest.split(['/', '?', ';']).next()?
     } else {

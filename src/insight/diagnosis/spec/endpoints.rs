@@ -141,11 +141,8 @@ fn endpoint_at(words: &[Word<'_>], at: usize) -> Option<Endpoint> {
         let mut defaults = DEFAULT_PORTS.iter();
         let default = defaults.find(|(known, _)| scheme.rsplit(':').next() == Some(known));
         // A port that is no number comes from a variable.
-        return endpoint(
-            default
-                .filter(|_| !after.starts_with(':'))
-                .map(|pair| pair.1),
-        );
+if after.starts_with(':') { return endpoint(None); }
+return endpoint(default.map(|(_, port)| *port));
     }
     let is_option =
         |word: &&Word<'_>| word.text == "hosts" || !word.text.starts_with(char::is_alphabetic);

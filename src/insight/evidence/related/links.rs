@@ -141,8 +141,7 @@ impl Links<'_> {
         let Some(Object::Volume(pv)) = self.input.inventory.object(object) else {
             return false;
         };
-        let claim = pv.claim.as_ref().filter(|_| pv.phase == "Bound");
-        claim.is_some_and(|(pvc, _)| !self.search.home.contains_key(&pvc.namespace))
+pv.phase == "Bound" && pv.claim.as_ref().is_some_and(|(pvc, _)| !self.search.home.contains_key(&pvc.namespace))
     }
 
     /// Whether an object's own status says that something is wrong.

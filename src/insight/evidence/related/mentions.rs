@@ -77,15 +77,18 @@ impl Links<'_> {
         }
         let (namespace, name) = (&from.key.namespace, &from.key.name);
         let logs = input.logs.of_pod(namespace, name);
-        for (_, text) in logs.filter(|_| matches!(object, Object::Pod(_))) {
+        if matches!(object, Object::Pod(_)) {
+for (_, text) in logs {
             let lines = text.lines().rev().take(SEARCHED_LINES);
             for line in lines.filter(|line| role(line) >= Role::Warning) {
                 self.in_text(line, "");
             }
         }
+}
         if !matches!(object, Object::Namespace(_)) {
-            let homes = self.search.home.keys().filter(|_| is_close);
-            let scopes = distinct(homes.chain([namespace]));
+let mut homes: Vec<_> = if is_close { self.search.home.keys().collect() } else { Vec::new() };
+homes.push(namespace);
+let scopes = distinct(homes);
             let customs = scopes.flat_map(|scope| input.inventory.custom_objects_in(scope));
             let naming = customs.filter(|custom| has_text(&custom.body, name));
             self.add(naming.map(|custom| custom.reference()), 2, "names");
@@ -141,11 +144,13 @@ impl Links<'_> {
             // A node lends its name to objects of other kinds.
             let is_node = found.iter().any(|object| object.kind == "Node");
             let identifies = found.len() <= MAX_MATCHES;
-            for object in found.into_iter().filter(|_| identifies) {
+            if identifies {
+for object in found {
                 let is_place = is_node || object.kind == "Namespace";
                 let cost = if is_place { 3 } else { 2 - u32::from(is_typed) };
                 self.add([object], cost, "named by");
             }
+}
         }
     }
 

@@ -131,9 +131,9 @@ impl Search {
             return Vec::new();
         };
         let mut links = self.links(input, subject);
-        let members = self.members(home).iter().filter(|_| !home.is_empty());
-        if of.fault {
-            links.add_failing(members.clone(), 3, "fails beside");
+let members: &[ObjectRef] = if home.is_empty() { &[] } else { self.members(home) };
+if of.fault {
+links.add_failing(members, 3, "fails beside");
         }
         if of.fault && !self.is_confirmed {
             links.add_failing(self.members(""), 4, "fails beside");
@@ -148,7 +148,7 @@ impl Search {
                     .object(object)
                     .is_some_and(|found| found.meta().owners.is_empty())
             };
-            let unowned = members.filter(is_unowned).cloned();
+let unowned = members.iter().filter(is_unowned).cloned();
             links.add(unowned, 5, "in the namespace of");
         }
         links.follow()

@@ -34,7 +34,8 @@ pub(super) fn detach_at_start(input: &FixInput<'_>, cause: &Cause) -> Result<Pro
         cause,
         "Detach a dead mount at the start of",
         |mount, container| {
-            let directory = mount.directory().filter(|_| !mount.covers_volume())?;
+            if mount.covers_volume() { return None; }
+let directory = mount.directory()?;
             run_first(container, &fuse::detach_script(directory), fuse::detaches)
         },
     )?;

@@ -57,7 +57,7 @@ pub(super) fn raise_limit(input: &FixInput<'_>, cause: &Cause) -> Result<Proposa
     let end = status.and_then(|status| status.last_termination());
     let was_killed = end.is_some_and(|end| end.reason == "OOMKilled");
     let heap = heap_option(failing.container);
-    if let Some(option) = heap.filter(|_| !was_killed && cause.runbook == causes::HEAP_EXHAUSTED) {
+    if !was_killed && cause.runbook == causes::HEAP_EXHAUSTED && let Some(option) = heap {
         return undecided(format!(
             "{label} ran out of the heap that {option} sets, not out of its memory limit: choose a larger heap, and a limit above it"
         ));

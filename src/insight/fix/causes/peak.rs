@@ -44,12 +44,11 @@ pub(crate) fn peak_query(
     cause: &Cause,
     named: Option<&str>,
 ) -> Option<PeakQuery> {
-    let (pod, container) = container_of(inventory, cause, named).filter(|_| {
-        matches!(
+    if !matches!(
             &*cause.runbook,
             causes::OOM_KILLED | causes::HEAP_EXHAUSTED | causes::OUT_OF_MEMORY_REPORTED
-        )
-    })?;
+        ) { return None; }
+let (pod, container) = container_of(inventory, cause, named)?;
     Some(PeakQuery {
         namespace: pod.meta.namespace().clone(),
         pods: pod_names(&declared_object(inventory, &cause.object), pod.meta.name()),

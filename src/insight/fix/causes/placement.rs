@@ -26,8 +26,8 @@ const ESSENTIAL: [&str; 2] = ["kubernetes.io/os", "kubernetes.io/arch"];
 pub(super) fn prefer(input: &FixInput<'_>, cause: &Cause) -> Result<Proposal, NoFix> {
     let target = Target::of(input, &cause.object)?;
     let name = target.name();
-    let pod = quoted_pods(input.inventory, cause).next();
-    let Some((pod, _)) = pod.filter(|_| target.object.kind != "DaemonSet") else {
+    let pod = if target.object.kind == "DaemonSet" { None } else { quoted_pods(input.inventory, cause).next() };
+let Some((pod, _)) = pod else {
         return undecided(cause.fix.summary.clone());
     };
     let nodes = input.inventory.nodes.iter().map(|node| &**node);

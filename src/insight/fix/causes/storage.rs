@@ -55,8 +55,8 @@ impl<'a> DeclaredClaim<'a> {
         };
         let mut quoted = cause.evidence.iter().map(|evidence| &evidence.object);
         let object = quoted.find(is_generated).unwrap_or(&cause.object);
-        let claim = input.inventory.claims.get(&object.key);
-        let Some(claim) = claim.filter(|_| object.kind == "PersistentVolumeClaim") else {
+        let claim = if object.kind == "PersistentVolumeClaim" { input.inventory.claims.get(&object.key) } else { None };
+let Some(claim) = claim else {
             return undecided(format!(
                 "the evidence names no single PVC of {}: {}",
                 object.short(),

@@ -63,11 +63,11 @@ fn merge_list(path: FieldPath, live: &[Value], wanted: &[Value], edits: &mut Vec
     let is_list = |name: &str| matches!(path.0.last(), Some(PathStep::Key(key)) if key == name);
     let Some((_, key)) = MERGE_KEYS.into_iter().find(|(name, _)| is_list(name)) else {
         // Appending keeps the comments and the style of the existing items.
-        return match wanted.strip_prefix(live).filter(|_| !live.is_empty()) {
-            Some(added) => {
+        return match wanted.strip_prefix(live) {
+            Some(added) if !live.is_empty() => {
                 edits.extend(added.iter().map(|item| append(path.clone(), item.clone())))
             }
-            None => edits.push(set(path, wanted)),
+            _ => edits.push(set(path, wanted)),
         };
     };
     for item in wanted {

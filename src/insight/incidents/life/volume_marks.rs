@@ -139,7 +139,7 @@ impl VolumeMark {
         if let Some(pvc) = bound_pvc(inventory, pv) {
             self.see_pvc(inventory, pvc, look);
             self.is_left_alone = is_left_alone(inventory, pv, pvc);
-        } else if let Some((key, uid)) = pv.claim.as_ref().filter(|_| self.pvc.is_empty()) {
+        } else if self.pvc.is_empty() && let Some((key, uid)) = pv.claim.as_ref() {
             (self.pvc, self.pvc_uid) = (key.to_string(), uid.clone());
         }
     }

@@ -95,5 +95,5 @@ fn full_secret_access(rule: &Value) -> Option<&str> {
     let in_core_group = rule["apiGroups"].is_null() || has("apiGroups", &["", "*"]).is_some();
     let any_name = rule["resourceNames"].as_array().is_none_or(Vec::is_empty);
     has("verbs", &["*"])?;
-    has("resources", &["secrets", "*"]).filter(|_| in_core_group && any_name)
+    if in_core_group && any_name { has("resources", &["secrets", "*"]) } else { None }
 }

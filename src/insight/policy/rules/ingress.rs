@@ -247,9 +247,8 @@ fn expiring(cx: &PolicyContext<'_>, certificate: &Custom) -> Option<Finding> {
         };
         finding = finding.with_evidence("status.notAfter", quote);
     }
-    if let Some(ready) = conditions
+    if conditions.fails("Ready") && let Some(ready) = conditions
         .condition("Ready")
-        .filter(|_| conditions.fails("Ready"))
     {
         finding = finding.with_evidence(
             "status.conditions[Ready]",

@@ -256,8 +256,8 @@ fn not_kept(cx: &PolicyContext<'_>) -> Vec<Finding> {
             "its reclaim policy is not Retain",
         )
     });
-    let classes = deleting_classes(cx.inventory).filter(|_| cx.only_namespace.is_none());
-    let classes = classes.map(|class| {
+let classes: Vec<_> = if cx.only_namespace.is_none() { deleting_classes(cx.inventory).collect() } else { Vec::new() };
+let classes = classes.into_iter().map(|class| {
         let kind = Kind::StorageClass.as_str();
         cx.finding("storage-class-not-retain", Severity::Low, kind, &class.meta)
             .with_evidence(

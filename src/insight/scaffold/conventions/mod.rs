@@ -127,8 +127,7 @@ impl<'a> Conventions<'a> {
                     only: (!has_kind).then_some(LABELS),
                 };
                 follower.follow(&mut file.text, index, notes);
-                let name = file_name(&models).filter(|_| has_kind && objects.len() == 1);
-                if let Some(name) = name.filter(|name| !paths.contains(name)) {
+if has_kind && objects.len() == 1 && let Some(name) = file_name(&models) && !paths.contains(&name) {
                     paths.push(name.clone());
                     file.path = name;
                 }
@@ -208,7 +207,8 @@ pub(super) fn file_name(models: &[Model<'_>]) -> Option<String> {
     });
     let examples: Vec<Example<'_>> = examples.collect();
     let is_one_file = models.iter().all(|model| model.file == models[0].file);
-    let (name, count) = commonest(&examples).filter(|_| !is_one_file)?;
+    if is_one_file { return None; }
+let (name, count) = commonest(&examples)?;
     let is_yaml = name.ends_with(".yaml") || name.ends_with(".yml");
     let is_usable = is_yaml && Syntax::Path.accepts(&name) && !name.starts_with("kustomization.");
     (count > 1 && is_usable).then_some(name)
@@ -237,7 +237,10 @@ impl Follower<'_> {
             let applies = (of_kind.is_empty() || of_kind == kind)
                 && self.only.is_none_or(|only| only == at)
                 && (applications(&all) > 1 || (may_be_alone && is_enough_alone));
-            let Some(values) = parts(&all, |one| one.pointer(at)).filter(|_| applies) else {
+            if !applies {
+                continue;
+            }
+let Some(values) = parts(&all, |one| one.pointer(at)) else {
                 continue;
             };
             let shared = self.comparison.shared(split(at).1, &values);

@@ -204,9 +204,12 @@ fn holds_secret(key: &str, value: &Value) -> bool {
 /// that needs a value even where the neighbours do not all agree.
 pub(crate) fn commonest(examples: &[Example<'_>]) -> Option<(String, usize)> {
     let offers = examples.iter().map(|Example { value, names }| {
-        let Some(text) = value.as_str().filter(|_| !holds_secret("", value)) else {
+        let Some(text) = value.as_str() else {
             return Vec::new();
         };
+if holds_secret("", value) {
+            return Vec::new();
+        }
         let mut offered = names.renamed(text);
         offered.retain(|one| one != text || names.is_name(text));
         offered.extend((!names.occur_in(text)).then(|| text.to_owned()));

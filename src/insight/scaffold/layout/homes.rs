@@ -59,7 +59,7 @@ impl Shape {
     fn like((entry, base): (&str, &str), (old, new): (&str, &str)) -> Option<Self> {
         let (folder, new_entry) = renamed(entry, old, new)?;
         let is_apart = !is_within(entry, base);
-        let base = renamed(base, old, new).filter(|_| is_apart);
+        let base = if is_apart { renamed(base, old, new) } else { None };
         Some(Self {
             folder,
             base: base.map_or_else(|| new_entry.clone(), |(_, base)| base),
@@ -166,7 +166,10 @@ fn below<'a>(
         || kustomization.is_some_and(|(_, one)| !items(&one["helmCharts"]).is_empty());
     let is_of_argocd = |one: &&Declared| one.is_argocd(one.kind());
     let is_other = workloads.is_empty() && (objects.is_empty() || objects.iter().any(is_of_argocd));
-    let Some(app) = app.filter(|_| has_chart || !is_other) else {
+    if !has_chart && is_other {
+        return Vec::new();
+    }
+let Some(app) = app else {
         return Vec::new();
     };
     let base = workloads.first().or(objects.first());

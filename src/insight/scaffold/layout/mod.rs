@@ -123,7 +123,7 @@ impl Placement<'_> {
         missing.add_for_admin(name, &self.folder(), (is_shared, is_synced), scaffold)?;
 
         objects.extend(duplicates::objects_in(&scaffold.files[generated..])?);
-        if let Some(app) = self.app.as_ref().filter(|_| self.via == Via::Set) {
+        if self.via == Via::Set && let Some(app) = self.app.as_ref() {
             let mut manifest = app.manifest.clone();
             manifest["apiVersion"] = app.by.manifest["apiVersion"].clone();
             manifest["kind"] = "Application".into();
@@ -212,7 +212,7 @@ impl Placement<'_> {
                 (None, None, Vec::new())
             }
             NamespaceIn::Application | NamespaceIn::Overlay => (Some(namespace), None, Vec::new()),
-            NamespaceIn::Base(files) => (None, Some(namespace).filter(|_| base != entry), files),
+NamespaceIn::Base(files) => (None, (base != entry).then_some(namespace), files),
         };
         let is_set = is_default || (self.shape.is_kustomized && in_entry.or(in_base).is_some());
         let mut workloads = self
@@ -411,7 +411,7 @@ fn with_namespace(site: Site<'_>, text: &str, namespace: &str) -> String {
         let needs_it = yaml::documents(document).0.iter().any(|object| {
             kinds::of(site, &[], object).namespaced && object["metadata"]["namespace"].is_null()
         });
-        let parts = document.split_once(NAME).filter(|_| needs_it);
+        let parts = if needs_it { document.split_once(NAME) } else { None };
         match parts.and_then(|(head, rest)| Some((head, rest.split_once('\n')?))) {
             Some((head, (name, rest))) => {
                 format!(

@@ -141,7 +141,7 @@ impl<'a> Placement<'a> {
             let values: Vec<(Value, Names)> = values.collect();
             let examples = as_examples(&values);
             let shared = Comparison::default().shared("namespace", &examples);
-            shared.filter(|_| applications(&examples) > 1 && self.purpose != Purpose::Operator)
+            if applications(&examples) > 1 && self.purpose != Purpose::Operator { shared } else { None }
         });
         if let Some(Value::String(namespace)) = shared {
             self.use_namespace(&namespace, &source);
@@ -161,8 +161,8 @@ impl<'a> Placement<'a> {
                     .map(|text| text + "\n"),
                 false => yaml::to_string(&values).ok(),
             };
-            found = found.filter(|_| text.is_some());
-            if let Some(text) = text.filter(|_| found.is_some()) {
+if text.is_none() { found = None; }
+if found.is_some() && let Some(text) = text {
                 if !missing.is_empty() {
                     self.notes.push(format!(
                         "Set these in {}, where each neighbour has its own value: {}.",

@@ -299,7 +299,8 @@ impl<'a> Backups<'a> {
         if record.is_of_vm_pod(self.inventory) {
             return none(THROUGH_VM_POD);
         }
-        let is_deleted = deleted.filter(|_| record.kind.is_snapshot())?;
+        if !record.kind.is_snapshot() { return None; }
+let is_deleted = deleted?;
         let sharing = self.records.contents.sharing(record);
         let handle = sharing.iter().find_map(|it| Some(handle(it.content)?.1));
         let class = record.object.text("spec.volumeSnapshotClassName");
@@ -315,7 +316,8 @@ impl<'a> Backups<'a> {
             .iter()
             .filter_map(|binding| binding.deleted_with())
             .chain(own);
-        match tie.err().filter(|_| !is_cloned) {
+        let tie = if is_cloned { None } else { tie.err() };
+match tie {
             Some(tie @ TiedToVolume::Known(_)) => Some(tied(&tie)),
             _ if keys.any(|key| is_deleted(&key)) => none(DELETED_TOO),
             tie => tie.as_ref().map(tied),

@@ -39,7 +39,7 @@ impl<'a> Binding<'a> {
             kind: RecordKind::VolumeSnapshotContent,
             object: self.content,
         };
-        content.snapshot().filter(|_| !self.is_retained())
+        if self.is_retained() { None } else { content.snapshot() }
     }
 }
 
@@ -78,8 +78,7 @@ impl<'a> Contents<'a> {
 
     /// The bindings of the stored snapshot that a record names; empty if no content of it is known.
     pub(super) fn sharing(&self, record: Record<'_>) -> &[Binding<'a>] {
-        let index = self.by_object.get(&record.object.meta.key);
-        let index = index.filter(|_| record.kind.is_snapshot());
+        let index = if record.kind.is_snapshot() { self.by_object.get(&record.object.meta.key) } else { None };
         index.map_or(&[], |index| &self.stored[*index])
     }
 

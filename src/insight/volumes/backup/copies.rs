@@ -80,7 +80,8 @@ impl<'a> Copies<'a> {
 
     /// The VolumeSnapshot that a content is bound to, unless that is gone or being deleted.
     pub(crate) fn snapshot_of(&self, content: &Custom) -> Option<&'a Custom> {
-        let record = as_record(content).filter(|_| content.kind == CONTENT)?;
+        if content.kind != CONTENT { return None; }
+let record = as_record(content)?;
         let snapshot = self.records.contents.binding(record)?.snapshot;
         snapshot.filter(|snapshot| snapshot.meta.deleting.is_none())
     }

@@ -196,7 +196,7 @@ fn is_before(loss: &LostVolume, taken: Option<Time>, uid: Option<&str>) -> bool 
 const DAY: i64 = 86_400;
 
 fn last_use(pv: &Volume) -> Option<Time> {
-    pv.phase_since.filter(|_| !is_bound(pv))
+    if is_bound(pv) { None } else { pv.phase_since }
 }
 
 fn seconds_in_use(pv: &Volume, now: Time) -> i64 {

@@ -112,7 +112,7 @@ pub(crate) fn snapshot_class<'a>(
         let survives = |class: &Custom| outlives_volume(inventory, pvc, None, Some(class));
         let tie = classes.iter().find_map(|class| survives(class).err());
         classes.retain(|class| survives(class).is_ok());
-        if let Some(tie) = tie.filter(|_| classes.is_empty()) {
+        if classes.is_empty() && let Some(tie) = tie {
             return Err(tie.into());
         }
     }

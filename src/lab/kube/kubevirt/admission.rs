@@ -79,7 +79,8 @@ fn restore_obstacle(world: &World, restore: &Value) -> Option<String> {
 /// Returns the denial of a launcher pod's eviction, if the VM's eviction strategy keeps the pod. A
 /// VMI that is to leave its node is marked for that.
 pub(crate) fn intercept_eviction(world: &World, pod: &Value, dry: bool) -> Option<Response> {
-    let vmi = launcher::vmi_of(world, pod).filter(|_| launcher::is_active(pod))?;
+    if !launcher::is_active(pod) { return None; }
+let vmi = launcher::vmi_of(world, pod)?;
     let ((namespace, name), node) = (key(&vmi), &vmi["status"]["nodeName"]);
     let deny = |cause: &str| {
         let webhook = "virt-launcher-eviction-interceptor.kubevirt.io";

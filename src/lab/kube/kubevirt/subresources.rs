@@ -116,7 +116,7 @@ pub(crate) fn handle(
         return Refusal::NotFound(kind).response(kind, name);
     };
     let options: Value = serde_json::from_slice(body).unwrap_or(Value::Null);
-    let grace_period = options["gracePeriod"].as_i64().filter(|_| verb == "stop");
+    let grace_period = if verb == "stop" { options["gracePeriod"].as_i64() } else { None };
     let vmi = world.find(VMI, namespace, name);
     let effect = match verb {
         "start" => start(&object, vmi.as_ref()),

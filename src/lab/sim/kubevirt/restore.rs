@@ -143,8 +143,7 @@ fn content(world: &World, restore: &Value, target: Option<&Value>) -> Result<Val
     let problem = |state: &str| Delay::Error(format!("VMSnapshot {namespace}/{name} {state}"));
     let found = world.find(SNAPSHOT, namespace, name);
     let found = found.ok_or_else(|| problem("does not exist"))?;
-    let content = snapshot::content_of(world, &found);
-    let content = content.filter(|_| found["status"]["readyToUse"] == true);
+    let content = if found["status"]["readyToUse"] == true { snapshot::content_of(world, &found) } else { None };
     let content = content.ok_or_else(|| problem("not ready"))?;
     if target.is_some_and(|vm| vm["metadata"]["uid"] != found["status"]["sourceUID"]) {
         let reason =

@@ -23,7 +23,7 @@ pub(super) fn tick(world: &World, at: Timestamp) {
         let content = content_of(world, &snapshot);
         if is_deleted(&snapshot) {
             let is_retained = snapshot["spec"]["deletionPolicy"] == "Retain";
-            if let Some(content) = content.filter(|_| !is_retained) {
+            if !is_retained && let Some(content) = content {
                 let (namespace, name) = key(&content);
                 garbage_collector::remove(world, CONTENT, namespace, name, at);
             }

@@ -109,7 +109,7 @@ fn write_status(vm: &mut Value, vmi: Option<&Value>, has_disks: bool, at: Timest
     let requests = json!(open_requests(vm, vmi));
     set_status(vm, REQUESTS, requests);
     let starts_by_itself = !matches!(strategy.as_str(), "Halted" | "Manual");
-    if let Some(vmi) = vmi.filter(|_| starts_by_itself) {
+    if starts_by_itself && let Some(vmi) = vmi {
         count_start_failure(vm, vmi, at);
     }
     let is_looping = starts_by_itself && vm["status"]["startFailure"].is_object();

@@ -23,7 +23,8 @@ impl<'w> Flag<'w> {
     pub(crate) fn value(&self) -> Option<&'w str> {
         match self.text.split_once('=') {
             Some((_, value)) => Some(value),
-            None => self.next.filter(|_| self.takes_value),
+None if self.takes_value => self.next,
+None => None,
         }
     }
 

@@ -126,7 +126,7 @@ impl<'w> Call<'w> {
         if let Some(flag) = self.dry_run_flag() {
             return (Tier::Observe, flag.to_owned());
         }
-        let bare = self.tool.bare.filter(|_| self.words.is_empty());
+        let bare = if self.words.is_empty() { self.tool.bare } else { None };
         let is_read_only_form = self.is_read_only_form();
         let mut tier = match self.verb_tier {
             _ if is_read_only_form => Tier::Observe,

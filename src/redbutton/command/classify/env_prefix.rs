@@ -47,9 +47,8 @@ pub(super) fn check_array_index(classifier: &mut Classifier, name: &str, words: 
         "[", "[[", "test", "declare", "typeset", "local", "export", "read", "printf", "unset",
     ];
     let has_substitution = |text: &&str| text.contains("[$(") || text.contains("[`");
-    if let Some(text) = texts(words)
+    if EVALUATE.contains(&name) && let Some(text) = texts(words)
         .find(has_substitution)
-        .filter(|_| EVALUATE.contains(&name))
     {
         let reason = "runs a command in an array index";
         classifier.report(part(text, Verdict::Ask, Tier::Disrupt, reason, name));

@@ -49,7 +49,7 @@ pub(super) fn classify_exec(classifier: &mut Classifier, name: &str, words: &[Wo
             _ => return false,
         }
     }
-    if let Some(text) = flag_value(rest, &["-c", "--command"]).filter(|_| verb == "ssh") {
+    if verb == "ssh" && let Some(text) = flag_value(rest, &["-c", "--command"]) {
         classifier.classify_text(text);
         return true;
     }

@@ -179,7 +179,8 @@ fn at_home(word: &Word) -> Word {
 
 /// Expands the `~` at the start of a word without quotes.
 pub(super) fn with_home(word: &Word) -> Option<String> {
-    let rest = word.text.strip_prefix('~').filter(|_| !word.quoted)?;
+    if word.quoted { return None; }
+let rest = word.text.strip_prefix('~')?;
     let home = env::var("HOME").ok()?;
     (rest.is_empty() || rest.starts_with('/')).then(|| home + rest)
 }

@@ -258,7 +258,7 @@ pub(super) fn stdin(statements: &[Statement], index: usize) -> Stdin {
     let simple = &statements[index].simple;
     let redirects = simple.redirects.iter().filter(|it| !it.writes);
     let redirected: Vec<Word> = redirects.map(|it| it.target.clone()).collect();
-    let previous = index.checked_sub(1).filter(|_| simple.piped);
+    let previous = if simple.piped { index.checked_sub(1) } else { None };
     match (&simple.input, previous) {
         (_, Some(_)) if statements[index].pipes_group => None,
         (Some(text), _) if redirected.is_empty() => Some(Stdin::Text(text.clone())),

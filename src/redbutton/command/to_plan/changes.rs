@@ -128,9 +128,9 @@ pub(super) fn of(command: &Command, call: &Call, inventory: &Inventory) -> Optio
     if let (Some(fields), [_, words @ ..]) = (&fields, call.words.as_slice())
         && let Some(kind) = words.first()
     {
-        let objects = scope
-            .objects(words, inventory)
-            .filter(|_| !kind.contains(['$', '`']))?;
+        if kind.contains(['$', '`']) { return None; }
+let objects = scope
+            .objects(words, inventory)?;
         return Some(
             objects
                 .into_iter()
@@ -344,7 +344,7 @@ impl ObjectEdit {
             return destroyed.chain(scaled).collect();
         }
         let dependents = || Extent::Dependents(object.clone());
-        let found = inventory.object(object).filter(|_| is_current);
+        let found = if is_current { inventory.object(object) } else { None };
         let of_kind = match (Kind::parse(&object.kind), found) {
             (Some(Kind::App), _) => {
                 let may_start_sync = fields.may_set("automated") || fields.may_set("operation");

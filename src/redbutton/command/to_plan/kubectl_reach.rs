@@ -81,7 +81,7 @@ pub(super) fn of(
         // its scope is all that is known
         _ => {}
     }
-    let typed = KubectlCommand::parse(&command.words()).filter(|_| is_known);
+    let typed = if is_known { KubectlCommand::parse(&command.words()) } else { None };
     let operation = typed.as_ref().and_then(|typed| typed.resolve(inventory));
     let is_selection_stale = earlier.relabels && has_flag(call, &["--selector"]);
     if let ["scale" | "autoscale", arguments @ ..] = call.words.as_slice()
@@ -130,8 +130,7 @@ fn of_deletion(
     let value = |flag| call.values(flag, flag).last();
     let arguments = call.words.get(1..).unwrap_or_default();
     // a selector that cannot be evaluated may match any object
-    let selector = value("--selector").and_then(Selector::parse);
-    let selector = selector.filter(|_| !earlier.relabels && arguments.len() == 1);
+    let selector = if !earlier.relabels && arguments.len() == 1 { value("--selector").and_then(Selector::parse) } else { None };
     let fields = value("--field-selector");
     let name = fields.and_then(|fields| fields.strip_prefix("metadata.name="));
     let name = name
@@ -154,7 +153,7 @@ fn of_deletion(
     let Some(mut objects) = objects else {
         return own.add(any_object());
     };
-    if let Some(name) = name.filter(|_| command.is_literal) {
+    if command.is_literal && let Some(name) = name {
         objects.retain(|object| [name, EVERY_NAME].contains(&&*object.key.name));
     }
     if earlier.widens_deletions {

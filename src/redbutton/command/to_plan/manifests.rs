@@ -119,7 +119,7 @@ impl<'a> Reader<'a> {
     /// The documents of a text in the line.
     pub(super) fn inline(&self, text: &str) -> Option<Vec<Value>> {
         let has_variable = self.command.is_expanded && text.contains(['$', '`']);
-        parse(text).filter(|_| !has_variable)
+        if has_variable { None } else { parse(text) }
     }
 
     /// The places that a path may stand for.

@@ -83,7 +83,7 @@ fn effects(object: &Value, forced: bool) -> impl Iterator<Item = HazardKind> + u
     let scales = object["kind"] == "StatefulSet"
         && spec["persistentVolumeClaimRetentionPolicy"]["whenScaled"] == "Delete";
     let start = number(&spec["ordinals"]["start"]).unwrap_or(0);
-    let replicas = number(&spec["replicas"]).filter(|_| scales);
+    let replicas = if scales { number(&spec["replicas"]) } else { None };
     [
         force.then_some(HazardKind::Force),
         replace.then_some(HazardKind::Replace),

@@ -213,7 +213,7 @@ async fn check<C: AppClient>(
         });
     }
     let app = application(&object, C::VIA);
-    let compared = Revisions::compared(&object).filter(|_| app.sync != SyncStatus::Unknown);
+    let compared = if app.sync == SyncStatus::Unknown { None } else { Revisions::compared(&object) };
     let syncs_compared = plan.operation.sync_options().is_some() && !preview.typed.other_manifests;
     let mut is_head = was_refreshed;
     if syncs_compared {
@@ -239,7 +239,7 @@ async fn check<C: AppClient>(
     match unchanged {
         Ok(()) => Ok(Verified {
             object,
-            pin: compared.filter(|_| syncs_compared && is_pinned),
+            pin: if syncs_compared && is_pinned { compared } else { None },
             was_refreshed,
             is_head,
         }),

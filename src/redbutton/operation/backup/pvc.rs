@@ -55,8 +55,8 @@ fn ways(inputs: &Inputs<'_>, object: &ObjectRef) -> Ways {
         ways.reverse();
     }
     // KubeVirt chooses the snapshot class, so the copy is not known to outlive a deletion
-    if let Some(found) =
-        vm_of(inputs.inventory, &object.key).filter(|_| inputs.missing_backups.is_none())
+    if inputs.missing_backups.is_none() && let Some(found) =
+        vm_of(inputs.inventory, &object.key)
     {
         let steps = vm::snapshot::ways(inputs, &found.reference())
             .into_iter()

@@ -76,7 +76,7 @@ fn step(inputs: &Inputs<'_>, object: &ObjectRef) -> Result<Step, String> {
         let text = "the deletion goes on, and cannot be cancelled: bring the PVC back next";
         impact.push(ImpactLine::new(Plain, text));
     }
-    if let Some(app) = managing_app(&pv.meta).filter(|_| pv.meta.deleting.is_none()) {
+    if pv.meta.deleting.is_none() && let Some(app) = managing_app(&pv.meta) {
         let text = format!(
             "Argo CD app {app} manages PV {}, and may set its policy back: set Retain in Git too",
             pv.meta.name()

@@ -76,8 +76,10 @@ impl ObjectOperation {
         if meta.deleting.is_none() || count == 0 {
             return Vec::new();
         }
-        let each = (0..count).map(Some).filter(|_| count > 1);
-        each.chain([None]).map(Self::RemoveFinalizers).collect()
+let mut offered = Vec::new();
+if count > 1 { offered.extend((0..count).map(Some).map(Self::RemoveFinalizers)); }
+offered.push(Self::RemoveFinalizers(None));
+offered
     }
 
     async fn request(self, object: ObjectSession<'_>) -> Result<KubeCall, DryRun> {

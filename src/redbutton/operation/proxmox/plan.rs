@@ -146,7 +146,7 @@ fn terms(
 ) -> GuestTerms {
     let guest = change.guest;
     let is_rollback = matches!(change.operation, GuestOperation::Rollback(_));
-    let restored = change.snapshot.filter(|_| is_rollback);
+    let restored = if is_rollback { change.snapshot } else { None };
     GuestTerms {
         snapshot: change.snapshot.map(|snapshot| snapshot.name.clone()),
         goes_to_ha: change.operation.is_for_ha() && guest.ha_state().is_some(),

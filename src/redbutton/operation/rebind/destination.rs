@@ -76,7 +76,8 @@ impl Destination {
             Lookup::NotRead(reason) => {
                 return Err(format!("PVC {key} was not read ({reason})").into());
             }
-            found => found.found().filter(|_| stays).cloned(),
+found if stays => found.found().cloned(),
+_ => None,
         };
         if let Some(rival) = reserved_for(inventory, key).find(|it| Some(it.meta.name()) != pv) {
             let name = rival.meta.name();

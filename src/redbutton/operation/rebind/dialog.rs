@@ -154,7 +154,7 @@ impl Destination {
 /// The effect on the PVC that has to make room, and on its pods.
 fn replacement(inventory: &Inventory, replaced: &Occupant, pv: &str) -> Vec<ImpactLine> {
     let pvc = &replaced.pvc;
-    let displaced = bound_volume(inventory, pvc).filter(|_| pvc.volume != pv);
+    let displaced = if pvc.volume == pv { None } else { bound_volume(inventory, pvc) };
     let mut texts = vec![match displaced {
         Some(present) => format!(
             "it deletes the present PVC and creates it again. Its PV {} is kept first: \

@@ -108,7 +108,8 @@ fn may_be_resumed(found: &Value, parent: &App) -> bool {
 
 /// The command that switches auto-sync on again, with the settings that it had.
 fn resume_command(app: &App, found: &Value) -> String {
-    let Some(auto) = app.auto_sync.filter(|_| lacks_policy(found)) else {
+    let auto = if lacks_policy(found) { app.auto_sync } else { None };
+let Some(auto) = auto else {
         return AppOperation::AutoSync(true).command(app, &[]);
     };
     let flag = |is_set, flag| if is_set { flag } else { "" };

@@ -72,7 +72,10 @@ pub(in crate::redbutton::operation) fn check_can_be_kept(
     inventory: &Inventory,
     pv: &Volume,
 ) -> Result<(), Obstacle> {
-    let Some(app) = managing_app(&pv.meta).filter(|_| !is_kept(pv)) else {
+    if is_kept(pv) {
+        return Ok(());
+    }
+let Some(app) = managing_app(&pv.meta) else {
         return Ok(());
     };
     let name = pv.meta.name();
@@ -120,19 +123,14 @@ fn running_vm(inventory: &Inventory, pvc: &Claim, pod: &str) -> Obstacle {
         )
     };
     // A stop leaves the other strategies as they are, so Argo CD has nothing to revert.
-    in_git(
+let is_reverted = matches!(RunStrategy::of(vm), Some(RunStrategy::Always | RunStrategy::Once));
+if is_reverted && let Some(obstacle) = in_git(
         inventory,
         (Kind::Vm, &vm.meta),
         &["spec", "runStrategy"],
         steps,
-    )
-    .filter(|_| {
-        matches!(
-            RunStrategy::of(vm),
-            Some(RunStrategy::Always | RunStrategy::Once)
-        )
-    })
-    .unwrap_or_else(|| format!("{problem}: stop it first").into())
+    ) { return obstacle; }
+format!("{problem}: stop it first").into()
 }
 
 /// Something that a PVC asks for and a volume lacks. Kubernetes ignores a reservation then, and
@@ -148,7 +146,8 @@ pub(super) struct Mismatch {
 impl Mismatch {
     pub(super) fn of(to: &Destination, volume: &Volume) -> Option<Self> {
         // Nothing else creates the PVC of a DataVolume, so it is made to fit.
-        let pvc = to.present.as_ref().filter(|_| !to.has_data_volume)?;
+        if to.has_data_volume { return None; }
+let pvc = to.present.as_ref()?;
         let is_block = |mode: &str| mode == "Block";
         let (problem, field, value): (_, &[&str], _) = if pvc.requested > volume.capacity {
             let (wanted, size) = (pvc.requested.bytes(), volume.capacity.bytes());

@@ -131,7 +131,8 @@ fn subjects(inventory: &Inventory, to: &Destination) -> Vec<Subject> {
         is_created: present.is_none() || to.replaces_pvc(),
     }];
     let owner_of = |meta: &Meta| {
-        let owner = meta.owners.first().filter(|_| meta.deleting.is_none())?;
+        if meta.deleting.is_some() { return None; }
+let owner = meta.owners.first()?;
         Some(inventory.owner_reference(owner, meta.namespace()))
     };
     let first = match to.has_data_volume {
@@ -155,7 +156,7 @@ fn subjects(inventory: &Inventory, to: &Destination) -> Vec<Subject> {
 
 fn parents(inventory: &Inventory, app: &Arc<App>) -> Vec<Arc<App>> {
     let mut chain = vec![app.clone()];
-    while let Some(child) = chain.last().filter(|_| chain.len() <= MAX_DEPTH) {
+    while chain.len() <= MAX_DEPTH && let Some(child) = chain.last() {
         let managing = inventory.apps_managing(Kind::App.as_str(), &child.meta);
         let is_new = |it: &Arc<App>| chain.iter().all(|old| old.meta.key != it.meta.key);
         let mut managing = managing.into_iter();
@@ -237,9 +238,8 @@ impl ManagingApp {
     /// The ApplicationSet that may end its pause.
     pub(super) fn generator(&self) -> Option<&Text> {
         let mut chain = std::iter::once(&self.app).chain(&self.parents);
-        chain
-            .find_map(|app| generator(app))
-            .filter(|_| self.is_paused())
+        if self.is_paused() { chain
+            .find_map(|app| generator(app)) } else { None }
     }
 
     fn check_can_be_paused(&self) -> Result<(), Obstacle> {
@@ -284,13 +284,14 @@ impl ManagingApp {
             (false, false) => "",
         };
         let mut texts = vec![format!("a sync of Argo CD app {name} {reason}{action}")];
-        let parents = self.parents.iter().filter(|_| self.is_paused());
-        texts.extend(parents.map(|parent| {
-            format!(
-                "it also switches auto-sync off for Argo CD app {}, if that would switch it on again",
-                parent.meta.name()
-            )
-        }));
+if self.is_paused() {
+texts.extend(self.parents.iter().map(|parent| {
+format!(
+"it also switches auto-sync off for Argo CD app {}, if that would switch it on again",
+parent.meta.name()
+)
+}));
+}
         texts.extend(self.generator().map(|set| {
             format!("ApplicationSet {set} may switch auto-sync on again, so correct Git next")
         }));

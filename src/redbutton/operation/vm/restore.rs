@@ -334,14 +334,15 @@ impl<'a> Contents<'a> {
                 add(ImpactLevel::Caution, text);
             }
         }
-        for disk in self
+        if matches!(self.names, DiskNames::New) {
+for disk in self
             .included
             .iter()
-            .filter(|_| matches!(self.names, DiskNames::New))
         {
             let text = format!("disk {disk} of {name} becomes a new PVC, restore-UID-{disk}");
             add(ImpactLevel::Plain, text);
         }
+}
         if exists && !self.included.is_empty() {
             let text = "the new PVCs belong to their VM, and are deleted with it";
             add(ImpactLevel::Plain, text.into());

@@ -43,9 +43,12 @@ fn keeps_run_strategy(
 /// Adds the Application that manages the object.
 pub(super) fn of_git(plan: &mut OperationPlan, cx: &ImpactContext<'_>, kind: &str, meta: &Meta) {
     let app = cx.inventory.app_above(kind, meta);
-    let Some(app) = app.filter(|_| !cx.inventory.apps_managing(kind, meta).is_empty()) else {
+    let Some(app) = app else {
         return;
     };
+if cx.inventory.apps_managing(kind, meta).is_empty() {
+        return;
+    }
     let object = ObjectRef::new(kind, &meta.key.namespace, &meta.key.name);
     let resource = app.resources.iter().find(|resource| {
         (&*resource.kind, &resource.namespace, &resource.name)

@@ -294,8 +294,8 @@ fn temporary_line(
 pub(super) fn of_left_alone(plan: &mut OperationPlan, cx: &ImpactContext<'_>, pvc: &Claim) -> bool {
     let inventory = cx.inventory;
     let pv = inventory.volumes.find("", &pvc.volume);
-    let reason = pv
-        .filter(|_| plan.certainty > Certainty::Known && is_protecting(inventory))
+    if plan.certainty <= Certainty::Known || !is_protecting(inventory) { return false; }
+let reason = pv
         .filter(|pv| exposure_of(inventory, pv, plan.certainty) == Exposure::Exposed)
         .and_then(|pv| why_left_alone(pv, pvc, &inventory.keeping().exclusions));
     let Some(reason) = reason else { return false };

@@ -20,7 +20,7 @@ use crate::{
 /// Adds the impact on a pod and its clients.
 pub(in crate::redbutton) fn of_pod(plan: &mut OperationPlan, cx: &ImpactContext<'_>, pod: &Pod) {
     let loses_controller = cx.deletes_controllers_of(&pod.meta);
-    if let Some(launcher) = Launcher::of(cx.inventory, pod).filter(|_| !loses_controller) {
+    if !loses_controller && let Some(launcher) = Launcher::of(cx.inventory, pod) {
         plan.raise_tier(Tier::Destroy);
         vm::of_launcher(plan, cx, launcher);
     }
@@ -101,8 +101,7 @@ fn lost_endpoints(cx: &ImpactContext<'_>, pod: &Pod, is_replaced: bool) -> Optio
     };
     if others().any(|other| is_sibling(&other)) {
         // a batch can span several workloads, so the line names the owner
-        let unnamed = pod.meta.controller().filter(|_| services.is_empty());
-        let owner_suffix = unnamed.map_or_else(String::new, |owner| format!(" of {}", owner.name));
+let owner_suffix = match pod.meta.controller() { Some(owner) if services.is_empty() => format!(" of {}", owner.name), _ => String::new(), };
         let until = if is_replaced {
             "until new ones are up"
         } else {

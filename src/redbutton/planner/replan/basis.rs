@@ -132,8 +132,7 @@ impl OperationPlan {
             }
         }
         // a selector may match other objects by now
-        let typed = self.targets.iter().filter(|_| self.selects_again());
-        kinds.extend(typed.map(|target| target.object.kind.as_str()));
+if self.selects_again() { kinds.extend(self.targets.iter().map(|target| target.object.kind.as_str())); }
         for namespace in self.namespaces() {
             basis.lists.extend(
                 kinds

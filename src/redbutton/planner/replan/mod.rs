@@ -106,7 +106,7 @@ impl OperationPlan {
     pub(crate) fn plan_again(&self, inputs: &PlanInputs) -> Result<Self, NotPlanned> {
         let mut plan = if self.is_checked_by_executor() {
             self.clone()
-        } else if let Some(line) = self.commands.first().filter(|_| self.selects_again()) {
+        } else if self.selects_again() && let Some(line) = self.commands.first() {
             let assessment = assess(&judge_line(line, &Registry::default()), inputs);
             assessment
                 .plan()

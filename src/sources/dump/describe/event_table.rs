@@ -29,7 +29,8 @@ impl PastedEvent {
     pub(crate) fn manifest(&self, nth: usize, now: Time, default_namespace: Option<&str>) -> Value {
         let is_namespaced = Kind::parse(&self.kind).is_none_or(|kind| kind.resource().namespaced);
         let namespace = self.namespace.as_deref().or(default_namespace);
-        let meta = json!({"name": self.name, "namespace": namespace.filter(|_| is_namespaced)});
+let namespace = if is_namespaced { namespace } else { None };
+let meta = json!({"name": self.name, "namespace": namespace});
         let mut manifest =
             self.row
                 .manifest(&json!({"kind": self.kind, "metadata": meta}), nth, now);

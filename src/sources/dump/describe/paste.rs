@@ -180,7 +180,7 @@ fn event_rows(lines: &[Line], numbers: &[usize]) -> (Vec<String>, usize) {
         let follows_row = at == length && numbers[at] == numbers[at - 1] + 1;
         if events::is_row(text) {
             rows.push(text.to_owned());
-        } else if let Some(row) = rows.last_mut().filter(|_| follows_row) {
+        } else if follows_row && let Some(row) = rows.last_mut() {
             // A message may have several lines, or be wrapped.
             row.push('\n');
             row.push_str(text);

@@ -65,7 +65,8 @@ pub(super) fn endpoint_slice(service: Entry<'_>) -> Option<Value> {
         endpoints.map(|address| json!({"addresses": [address], "conditions": {"ready": true}}));
     let served = ports(service).into_iter().zip(&lines);
     let served = served.filter(|(_, line)| line.items().next().is_some());
-    let name = service.get("Name").filter(|_| !lines.is_empty())?;
+    if lines.is_empty() { return None; }
+let name = service.get("Name")?;
     Some(json!({
         "apiVersion": "discovery.k8s.io/v1",
         "kind": "EndpointSlice",

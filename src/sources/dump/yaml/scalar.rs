@@ -236,7 +236,8 @@ impl Cursor<'_> {
 
     fn plain(&mut self, outer: usize) -> Option<()> {
         let first = self.line;
-        let is_bare = plain_line(first).filter(|_| is_plain(first))?;
+        let is_bare = plain_line(first)?;
+if !is_plain(first) { return None; }
         self.advance();
         if self.indent <= outer {
             return typed(first, is_bare, &mut self.json);

@@ -175,7 +175,10 @@ fn record_prefix(served: &mut Served, group: &str, version: &str, plural: &str) 
     let found = Kind::ALL
         .iter()
         .find(|kind| kind.resource().group == group && kind.resource().plural == plural);
-    let Some(kind) = found.copied().filter(|_| !group.is_empty()) else {
+    if group.is_empty() {
+        return;
+    }
+let Some(kind) = found.copied() else {
         return;
     };
     let wanted = kind.resource().version;

@@ -99,9 +99,12 @@ impl Logins {
             user.token = Some(id.token.into());
             return Ok(id.expires);
         }
-        let Some(exec) = user.exec.take().filter(|_| user.token.is_none()) else {
+        let Some(exec) = user.exec.take() else {
             return Ok(None);
         };
+if user.token.is_some() {
+            return Ok(None);
+        }
         let plugin = Plugin {
             exec: &exec,
             cluster,

@@ -36,7 +36,8 @@ pub(super) fn select(
         || no_proxy
             .split(',')
             .any(|entry| exempts(entry.trim(), &host, port));
-    let url = variable(name).filter(|_| !is_direct);
+    if is_direct { return Ok(None); }
+let url = variable(name);
     url.map(|url| parse(name, &url)).transpose()
 }
 

@@ -257,7 +257,7 @@ mod tests {
         assert!(reader.fetch_object(&unknown).await.unwrap().is_none());
 
         let failing =
-            after_first_discovery(|path| answer(path).filter(|_| path != "/api/v1")).await;
+            after_first_discovery(|path| if path == "/api/v1" { None } else { answer(path) }).await;
         assert!(failing.fetch_object(&etcd).await.is_err());
     }
 }

@@ -244,7 +244,7 @@ fn review(app: &mut App, change: Change<TypedCommand>) {
             && needs.confirmation
             && !app.requests.is_open()
             && broken_rules(&judgement.line, &app.profile.command_rules).is_empty();
-        let pattern = learnable(&judgement.line, &app.registry).filter(|_| can_be_approved);
+        let pattern = if can_be_approved { learnable(&judgement.line, &app.registry) } else { None };
         dialog.approval = pattern.map(|pattern| (pattern, false));
         dialog.id = edit::update::find_for_command(app, judgement).unwrap_or(dialog.id);
     }

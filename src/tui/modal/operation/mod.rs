@@ -125,7 +125,7 @@ pub(super) fn cancel(app: &mut App, detour: Option<Detour>) {
 }
 
 fn choose(app: &mut App, code: KeyCode, mut choice: Choice, detour: Option<Detour>) {
-    if let Some(entry) = choice.selected().filter(|_| code == KeyCode::Enter) {
+    if code == KeyCode::Enter && let Some(entry) = choice.selected() {
         return match entry.in_git {
             Some(rollback) => fix::update::open_undo(app, rollback.undo.clone()),
             None => start_dry_run(app, entry.plan.clone(), detour),

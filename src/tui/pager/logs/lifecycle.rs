@@ -33,11 +33,7 @@ impl Lifecycle {
         let before = status.last.as_ref().and_then(|last| last.finished);
         Self {
             started: end.and_then(|end| end.started),
-            finished: if is_marked {
-                before.filter(|_| before < finished)
-            } else {
-                finished
-            },
+finished: if !is_marked { finished } else if before < finished { before } else { None },
         }
     }
 
@@ -61,7 +57,8 @@ impl Lifecycle {
     }
 
     fn start(&mut self, source: &Arc<Source>, pod: &Pod, at: Option<Time>) -> Option<Entry> {
-        let at = at.filter(|_| at > self.started)?;
+        if at <= self.started { return None; }
+let at = at?;
         let is_restart = self.started.replace(at).is_some();
         let text = match (is_restart, &pod.node) {
             (true, _) => "restarted".to_owned(),
@@ -75,7 +72,8 @@ impl Lifecycle {
     }
 
     fn end(&mut self, source: &Arc<Source>, end: &Terminated) -> Option<Entry> {
-        let at = end.finished.filter(|_| end.finished > self.finished)?;
+        if end.finished <= self.finished { return None; }
+let at = end.finished?;
         self.finished = Some(at);
         let (name, reason, code) = (&source.container, end.word(), end.exit_code);
         let text = format!("{name} ended: {reason}, exit code {code}");

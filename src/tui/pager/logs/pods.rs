@@ -208,7 +208,7 @@ impl PodLogs {
         let mut streams = Vec::new();
         for container in containers {
             self.marks.add_container(&container);
-            let status = pod.status_of(&container).filter(|_| !is_new);
+            let status = if is_new { None } else { pod.status_of(&container) };
             let lifecycle = status.map(|status| Lifecycle::after(status, marks_failure));
             let source = Source {
                 pod: pod.meta.key.clone(),

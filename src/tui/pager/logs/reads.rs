@@ -170,7 +170,8 @@ pub(crate) fn on_part(app: &mut App, id: u64, part: &str) {
         return;
     };
     let lines = stream.receive(part, mode);
-    let marker = stream.tail_marker().filter(|_| marks_tail);
+    let mut marker = stream.tail_marker();
+if !marks_tail { marker = None; }
     view.waiting = false;
     view.merge(lines);
     view.merge(marker.into_iter().collect());

@@ -293,7 +293,8 @@ impl Stream {
             State::Due(due.unwrap_or(now))
         };
         // a line that a lost connection cut is read again
-        let rest = Some(self.partial.take()).filter(|_| error.is_none());
+let partial = self.partial.take();
+let rest = error.is_none().then_some(partial);
         self.error = error;
         self.entries(&rest.unwrap_or_default(), mode)
     }

@@ -82,7 +82,7 @@ async fn list(
         None => {
             let only = call.select(namespace)?;
             let api_kind = call.snapshot.inventory.api_kind(kind);
-            let only = only.filter(|_| api_kind.is_none_or(|kind| kind.namespaced));
+            let only = if api_kind.is_none_or(|kind| kind.namespaced) { only } else { None };
             of_cluster(&mut call.snapshot, kind, only.as_deref()).await
         }
     };

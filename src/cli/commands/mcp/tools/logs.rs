@@ -108,9 +108,8 @@ impl Logs {
         if let Some(container) = &self.container {
             keys.retain(|key| *key.container == **container);
         }
-        let unread = snapshot
-            .unread(&[Kind::Pod])
-            .filter(|_| !snapshot.inventory.is_dump() && !is_proxmox_kind(&object.kind));
+        let unread = if snapshot.inventory.is_dump() || is_proxmox_kind(&object.kind) { None } else { snapshot
+            .unread(&[Kind::Pod]) };
         let object = object.short();
         match (keys.is_empty(), names.is_empty()) {
             (false, _) => Ok(keys),

@@ -124,7 +124,7 @@ fn search<'a>(
             }
         }
     }
-    pending.extend(unplaced().filter(|_| is_final));
+if is_final { pending.extend(unplaced()); }
 }
 
 #[test]

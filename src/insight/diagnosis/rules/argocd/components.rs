@@ -80,11 +80,9 @@ fn oom_killed(cx: &mut Context<'_>, server: &Pod) {
             .as_ref()
             .is_some_and(|terminated| &*terminated.reason == "OOMKilled")
     };
-    let status = server
+if !kills.is_empty() && let Some(status) = server
         .all_statuses()
-        .find(was_oom_killed)
-        .filter(|_| !kills.is_empty());
-    if let Some(status) = status {
+        .find(was_oom_killed) {
         let before = cx.findings.mark();
         cx.descend(&server.reference(), |cx| {
             containers::examine(cx, server, status);

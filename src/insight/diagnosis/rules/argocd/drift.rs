@@ -266,10 +266,10 @@ pub(crate) fn scalers(cx: &Context<'_>, target: &ObjectRef) -> Vec<Arc<Custom>> 
 fn scaler_of(cx: &Context<'_>, app: &App, target: &AppResource) -> Option<ObjectRef> {
     let live = scalers(cx, &target.reference());
     live.first().map(|scaler| scaler.reference()).or_else(|| {
-        app.resources
+        if !matches!(&*target.kind, "Deployment" | "StatefulSet") { return None; }
+app.resources
             .iter()
             .find(|resource| SCALERS.contains(&&*resource.kind))
-            .filter(|_| matches!(&*target.kind, "Deployment" | "StatefulSet"))
             .map(AppResource::reference)
     })
 }

@@ -95,7 +95,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, app: &Arc<App>) -> bool {
         );
         failing = true;
     }
-    if let Some(error) = app.error().filter(|_| !cx.findings.has_since(before)) {
+    if let Some(error) = app.error() && !cx.findings.has_since(before) {
         let evidence = vec![conditions::signal(&object, error).evidence()];
         let facts = [("message", &*error.message)];
         cx.report(
@@ -125,7 +125,10 @@ fn is_false_alarm(inventory: &Inventory, app: &App, condition: &Condition) -> bo
         .message
         .rsplit_once(" and ")
         .map(|(_, name)| name.trim());
-    let Some(name) = named.filter(|_| &*condition.kind == "SharedResourceWarning") else {
+    if &*condition.kind != "SharedResourceWarning" {
+        return false;
+    }
+let Some(name) = named else {
         return false;
     };
     let name = name.rsplit('/').next().unwrap_or(name);

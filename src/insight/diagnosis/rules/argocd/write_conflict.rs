@@ -133,8 +133,9 @@ pub(crate) fn examine(cx: &mut Context<'_>, workload: &Arc<Workload>) -> bool {
         ("count", &*count),
     ];
     let known = writers.len() > 1;
-    let values = Comparison::against(
-        evidence.first().filter(|_| known),
+    let written = if known { evidence.first() } else { None };
+let values = Comparison::against(
+        written,
         &signal::field(&object, "(its writers)", facts[0].1),
     );
     cx.confirm(

@@ -22,8 +22,10 @@ pub(super) fn examine(cx: &mut Context<'_>, found: &Finding) {
     let inventory = cx.inventory();
     let is_down =
         |other: &Finding| other.runbook == causes::NODE_NOT_READY && other.object == found.object;
-    let node = inventory.nodes.get(&found.object.key);
-    let Some(node) = node.filter(|_| is_down(found) && found.object.kind == "Node") else {
+    if !is_down(found) || found.object.kind != "Node" {
+        return;
+    }
+let Some(node) = inventory.nodes.get(&found.object.key) else {
         return;
     };
     // A node that reports Ready=False can still reach the API server.

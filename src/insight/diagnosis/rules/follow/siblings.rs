@@ -36,7 +36,8 @@ pub(super) fn examine(cx: &mut Context<'_>) {
     };
     let faults = cx.findings.iter().filter(|found| !found.is_note);
     let best = faults.max_by(|a, b| a.confidence.total_cmp(&b.confidence));
-    let best = best.filter(|_| cx.findings.iter().all(is_open)).cloned();
+if !cx.findings.iter().all(is_open) { return; }
+let best = best.cloned();
     let Some((best, object)) = best.and_then(|best| {
         let object = cx.inventory().object(&best.object)?;
         Some((best, object))
@@ -56,7 +57,7 @@ pub(super) fn examine(cx: &mut Context<'_>) {
         }
         let complaint = complaint(cx, &pod).filter(|line| is_current(cx, line));
         // The parts of a release can fail independently, so their lines are only quoted.
-        if let Some(line) = complaint.clone().filter(|_| has_same_owner) {
+        if has_same_owner && let Some(line) = complaint.clone() {
             cx.match_runbooks(&Signal {
                 weight: WEIGHT,
                 ..line

@@ -99,8 +99,7 @@ fn quote(vm: &Vm, failure: StartFailure) -> Evidence {
         RunStrategy::of(vm),
         Some(RunStrategy::Always | RunStrategy::RerunOnFailure)
     );
-    let retry = failure.retry_after.time().filter(|_| is_retried);
-    let retry = retry.map_or_else(String::new, |at| format!("; next retry at {at}"));
+let retry = match failure.retry_after.time() { Some(at) if is_retried => format!("; next retry at {at}"), _ => String::new(), };
     let text = format!("{} in a row{retry}", counted(failure.count, "failed start"));
     field(&vm.reference(), "status.startFailure", text)
 }

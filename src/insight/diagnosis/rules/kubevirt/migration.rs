@@ -141,9 +141,8 @@ pub(crate) fn examine_all(cx: &mut Context<'_>, vmi: &Vmi) -> bool {
     let pods = workloads::launcher_pods(cx, vmi);
     let target = pods
         .iter()
-        .find(|pod| pod_stage::stage(cx, pod) == Stage::Unscheduled)
-        .filter(|_| has_source(vmi, &pods));
-    if let Some(target) = target {
+.find(|pod| pod_stage::stage(cx, pod) == Stage::Unscheduled);
+if let Some(target) = target && has_source(vmi, &pods) {
         unschedulable_target(cx, vmi, target);
         return true;
     }

@@ -137,8 +137,8 @@ pub(super) fn examine(cx: &mut Context<'_>, ingress: &Ingress, is_due: bool) -> 
         return false;
     };
     // The router may have rejected them.
-    let unadmitted = routes.iter().filter(|_| ingress.addresses.is_empty());
-    unadmitted.fold(false, |fault, route| {
+if !ingress.addresses.is_empty() { return false; }
+routes.iter().fold(false, |fault, route| {
         rules::resource(cx, &route.reference()) | fault
     })
 }
@@ -241,7 +241,7 @@ fn report(
         "spec",
         format!("{paths}: {reasons}").trim_matches([':', ' ']),
     );
-    let values = Comparison::differs(spec.clone(), "what a Route can express").filter(|_| is_seen);
+    let values = if is_seen { Comparison::differs(spec.clone(), "what a Route can express") } else { None };
     evidence.push(spec);
     if ingress.addresses.is_empty() {
         evidence.push(field(object, "status.loadBalancer.ingress", "none"));

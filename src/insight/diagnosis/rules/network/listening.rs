@@ -41,7 +41,7 @@ pub(crate) fn examine(
         listener.port.is_some_and(|port| !is_declared(port))
             && !ports::is_auxiliary(&listener.evidence.quote.to_ascii_lowercase())
     });
-    let other = other.filter(|_| all.iter().all(|listener| listener.port != Some(number)));
+    let other = if all.iter().all(|listener| listener.port != Some(number)) { other } else { None };
     if other.is_none() && listeners::loopback_only(&all, number).is_empty() {
         return false;
     }

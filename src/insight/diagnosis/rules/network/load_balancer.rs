@@ -180,12 +180,8 @@ fn exhausted_pool(cx: &mut Context<'_>, service: &Service, prior_evidence: &[Evi
 fn is_unannounced(cx: &mut Context<'_>, service: &Service) -> bool {
     const EXCLUDED: &str = "node.kubernetes.io/exclude-from-external-load-balancers";
     let inventory = cx.inventory();
-    let Some(node) = inventory.nodes.iter().next().filter(|_| {
-        inventory
-            .nodes
-            .iter()
-            .all(|node| node.meta.labels.has(EXCLUDED))
-    }) else {
+if !inventory.nodes.iter().all(|node| node.meta.labels.has(EXCLUDED)) { return false; }
+let Some(node) = inventory.nodes.iter().next() else {
         return false;
     };
     let containers = inventory

@@ -73,9 +73,12 @@ pub(crate) fn before_webhook(cx: &mut Context<'_>, service: &Service, timeout: &
         })
     };
     let policies = isolating(cx, pod, true);
-    let Some(policy) = policies.first().filter(|_| !policies.iter().any(allows)) else {
+    let Some(policy) = policies.first() else {
         return;
     };
+if policies.iter().any(allows) {
+        return;
+    }
     let (before, client, to) = (cx.findings.mark(), "the API server", service.meta.name());
     report(
         cx,
@@ -106,9 +109,12 @@ pub(crate) fn blocks_dns(cx: &mut Context<'_>, pod: &Pod, signal: &Signal) -> bo
                     .any(|&port| has_port(rule, port, "UDP", &["dns"]))
         })
     };
-    let Some(policy) = policies.first().filter(|_| !policies.iter().any(allows)) else {
+    let Some(policy) = policies.first() else {
         return false;
     };
+if policies.iter().any(allows) {
+        return false;
+    }
     let to = format!("cluster DNS (port {})", ports[0]);
     let (client, need) = (name_of(cx, pod), signal.evidence());
     report(cx, policy, false, &client, &to, need, confidence::CERTAIN);
@@ -148,10 +154,9 @@ pub(crate) fn blocking(
     let to = backends
         .first()
         .filter(|to| to.meta.key != client.meta.key)?;
-    let only = service
+    let only = if service.ports.len() == 1 && port.is_none() { service
         .ports
-        .first()
-        .filter(|_| service.ports.len() == 1 && port.is_none());
+        .first() } else { None };
     let port = service
         .ports
         .iter()
@@ -314,10 +319,12 @@ pub(crate) fn closes_port(cx: &mut Context<'_>, service: &Service, pod: &Pod) ->
         .ports
         .iter()
         .find(is_closed)
-        .filter(|_| is_exposed || super::routes::leading_to(cx, service).is_some())
     else {
         return false;
     };
+if !is_exposed && super::routes::leading_to(cx, service).is_none() {
+        return false;
+    }
     if may_be_overruled(cx) {
         return false;
     }

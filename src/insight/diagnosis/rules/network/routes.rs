@@ -291,7 +291,10 @@ fn gateways(cx: &mut Context<'_>, route: &Custom) -> bool {
     let mut failing = false;
     for parent in route.list("spec.parentRefs") {
         let is_gateway = parent["kind"].as_str().is_none_or(|kind| kind == "Gateway");
-        let Some(name) = parent["name"].as_str().filter(|_| is_gateway) else {
+        if !is_gateway {
+            continue;
+        }
+let Some(name) = parent["name"].as_str() else {
             continue;
         };
         let namespace = parent["namespace"]

@@ -149,10 +149,12 @@ fn stale_slices(cx: &mut Context<'_>, service: &Service, pods: &[Arc<Pod>]) -> b
     let slices = index.slices(service.meta.name());
     let Some(slice) = slices
         .first()
-        .filter(|_| slices.iter().all(|slice| slice.endpoints.is_empty()))
     else {
         return false;
     };
+if !slices.iter().all(|slice| slice.endpoints.is_empty()) {
+        return false;
+    }
     let settled = |at: Option<Time>| at.is_some_and(|at| cx.is_older_than(at, SLICE_DELAY));
     let ready = pods.iter().find(|pod| {
         let since = pod
@@ -162,9 +164,12 @@ fn stale_slices(cx: &mut Context<'_>, service: &Service, pods: &[Arc<Pod>]) -> b
             .and_then(|condition| condition.since.time());
         pod.is_ready() && !pod.ip.is_empty() && settled(since)
     });
-    let Some(ready) = ready.filter(|_| settled(service.meta.created.time())) else {
+    let Some(ready) = ready else {
         return false;
     };
+if !settled(service.meta.created.time()) {
+        return false;
+    }
     let evidence = vec![
         field(
             &Kind::EndpointSlice.at(&slice.meta.key),

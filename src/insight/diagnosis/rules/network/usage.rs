@@ -89,7 +89,7 @@ fn client_error_line(cx: &Context<'_>, service: &Service) -> Option<Evidence> {
     let by_name = named.lines().filter(|(key, entry)| {
         (key.namespace == *namespace || entry.text.contains(&**namespace)) && fails_to_reach(entry)
     });
-    let by_address = addressed.lines().filter(|_| service.cluster_ip != "None");
+let by_address: Vec<_> = if service.cluster_ip == "None" { Vec::new() } else { addressed.lines().collect() };
     let is_outsider = |key: &LogKey| {
         let pod = cx.inventory().pods.find(&key.namespace, &key.pod);
         !key.previous
@@ -97,7 +97,7 @@ fn client_error_line(cx: &Context<'_>, service: &Service) -> Option<Evidence> {
                 key.namespace != *namespace || !pod.meta.labels.contains(&service.selector)
             })
     };
-    let lines = by_address
+let lines = by_address.into_iter()
         .chain(by_name)
         .filter(|(key, _)| is_outsider(key));
     let (key, entry) = lines.min_by_key(|(_, entry)| entry.distance)?;

@@ -101,10 +101,12 @@ fn drain(cx: &mut Context<'_>, node: &Node) -> bool {
     let evidence: Vec<Evidence> = drain_failure.clone().into_iter().chain(log_line).collect();
     let Some(first) = evidence
         .first()
-        .filter(|_| drain_failure.is_some() || is_long(cx, node))
     else {
         return false;
     };
+if drain_failure.is_none() && !is_long(cx, node) {
+        return false;
+    }
     cx.fail("the drain is blocked", first.quote.to_string());
     let before = cx.findings.mark();
     for vmi in vmis {

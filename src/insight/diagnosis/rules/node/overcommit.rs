@@ -30,8 +30,8 @@ pub(crate) fn examine(cx: &mut Context<'_>, node: &Node, object: &ObjectRef) -> 
     let profile = cx.case.profile;
     let load = capacity::blade(cx.inventory(), profile, node);
     // the requests of some pods can exceed the threshold, but cannot prove that it is kept
-    if let Some(reason) =
-        capacity::uncounted_pods(cx.inventory()).filter(|_| load.level == Level::Ok)
+    if load.level == Level::Ok && let Some(reason) =
+        capacity::uncounted_pods(cx.inventory())
     {
         cx.unknown("requests were not checked", format!("pods {reason}"));
         return false;

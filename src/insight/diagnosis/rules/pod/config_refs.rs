@@ -54,8 +54,7 @@ fn look_up(cx: &mut Context<'_>, pod: &Pod, used: &Use<'_>) {
 
 /// Compares a key that is reported as missing with the keys of its object.
 pub(crate) fn with_keys(cx: &Context<'_>, mut finding: Finding) -> Finding {
-    let pod = cx.inventory().pods.get(&finding.object.key);
-    let pod = pod.filter(|_| finding.object.kind == "Pod");
+    let pod = if finding.object.kind == "Pod" { cx.inventory().pods.get(&finding.object.key) } else { None };
     let lacking = pod.zip(finding.facts.get("key")).and_then(|(pod, wanted)| {
         let uses = required(pod).filter(|used| used.key.is_some_and(|key| **key == **wanted));
         uses.map(|used| (mounts::keys(cx, &used.object).found(), used))

@@ -67,7 +67,7 @@ pub(crate) fn read(
     let topic = log_tail::log_topic(pod, &status.name);
     for (key, digest) in digests {
         let crashed = exit.is_some_and(|code| code != 0);
-        let fatal = digest.fatal.as_ref().filter(|_| crashed);
+        let fatal = if crashed { digest.fatal.as_ref() } else { None };
         let has_ended = exit.is_some_and(|code| !STOPPED.contains(&code));
         let is_other = |entry: &&Entry| fatal.is_none_or(|fatal| fatal.text != entry.text);
         let entries = fatal

@@ -19,14 +19,14 @@ pub(crate) fn of(cx: &Context<'_>, pod: &Pod, status: &ContainerStatus) -> Vec<S
     if end.is_some_and(|end| end.reason == "OOMKilled") {
         return Vec::new();
     }
-    let ended = ended(pod, status).filter(|_| end.is_some_and(|end| !end.message.is_empty()));
+    let ended = if end.is_some_and(|end| !end.message.is_empty()) { ended(pod, status) } else { None };
     let mut all = Vec::from_iter(waiting(pod, status).filter(is_runtime_error).or(ended));
     let probes = ["liveness", "startup", "readiness"].into_iter();
     let probes: Vec<_> = probes
         .filter_map(|name| probe_failures::failing(cx, pod, status, name))
         .collect();
     let was_stopped = probes.iter().any(|failure| failure.killed.is_some());
-    let exit = end.map(|end| end.exit_code).filter(|_| !was_stopped);
+    let exit = if was_stopped { None } else { end.map(|end| end.exit_code) };
     if let Some((key, digest)) = log_tail::failure_log(cx, pod, status) {
         let has_error = digest.errors().any(|entry| entry.role >= Role::Error);
         let is_telling = |entry: &&Entry| match exit {
@@ -36,7 +36,7 @@ pub(crate) fn of(cx: &Context<'_>, pod: &Pod, status: &ContainerStatus) -> Vec<S
             }
             None => entry.count > 1 || entry.matches,
         };
-        let fatal = digest.fatal.iter().filter(|_| exit.is_some());
+let fatal = exit.and(digest.fatal.as_ref()).into_iter();
         let others = digest.entries.iter().rev().filter(is_telling);
         let others = others.filter(|entry| {
             let is_last_words = exit.is_some_and(|code| code != 0) && entry.distance < 4;

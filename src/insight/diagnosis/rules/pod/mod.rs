@@ -238,7 +238,10 @@ fn missing_claim<T>(cx: &mut Context<'_>, pod: &Pod, key: &Key, claim: &Lookup<T
     let volume = pod.spec.volumes.iter().find(
         |volume| matches!(&volume.source, VolumeSource::Claim { name, .. } if **name == *key.name),
     );
-    let Some(volume) = volume.filter(|_| claim.is_absent()) else {
+    if !claim.is_absent() {
+        return;
+    }
+let Some(volume) = volume else {
         return;
     };
     let (object, volume) = (pod.reference(), &volume.name);

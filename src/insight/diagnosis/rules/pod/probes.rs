@@ -73,7 +73,7 @@ fn report(
         _ => confidence::WEAK,
     };
     let is_plausible = !log_explains && (is_readiness || by_events >= confidence::LIKELY);
-    let mistake = mistake.filter(|_| is_definite || is_plausible);
+    let mistake = if is_definite || is_plausible { mistake } else { None };
     let (kind, actual) = mistake
         .as_ref()
         .map_or(("", ""), |found| (found.kind, &found.actual));
@@ -94,11 +94,12 @@ fn report(
         .map(|event| Signal::event(event).evidence())
         .collect();
     let observed = mistake.iter().flat_map(|found| &found.evidence);
-    let values = observed
+    let definite = if is_definite { declared.clone() } else { None };
+let values = observed
         .clone()
         .next()
         .or(evidence.first())
-        .zip(declared.clone().filter(|_| is_definite))
+        .zip(definite)
         .and_then(|(observed, declared)| Comparison::between(observed.clone(), declared));
     evidence.extend(declared.into_iter().chain(observed.cloned()));
     let message = failure.unhealthy.map_or("", |event| &event.message);

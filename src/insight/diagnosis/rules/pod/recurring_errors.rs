@@ -67,8 +67,8 @@ fn is_callers_fault(cx: &mut Context<'_>, server: &Pod, error: &Repeated) -> boo
     let client = logs.in_namespace(namespace).find_map(|key| {
         let client = cx.inventory().pods.find(namespace, &key.pod)?;
         let digest = cx
-            .digest(key)
-            .filter(|_| client.meta.labels != server.meta.labels)?;
+            .digest(key)?;
+if client.meta.labels == server.meta.labels { return None; }
         let entry = digest
             .errors()
             .rfind(|it| Wording::of(&it.text).has(Sense::Rejection))?;
@@ -231,7 +231,7 @@ fn signal(pod: &Pod, log: &RunningLog<'_>, error: &Repeated) -> Signal {
 fn add_line_before(cx: &mut Context<'_>, signal: &Signal, error: &Repeated) -> bool {
     let quote = signal.evidence().quote;
     let line =
-        repeated_errors::line_before(signal, error).filter(|_| error.course.onset == Onset::New);
+        if error.course.onset == Onset::New { repeated_errors::line_before(signal, error) } else { None };
     let quotes = |found: &Finding| found.evidence.iter().any(|item| item.quote == quote);
     let remark = Remark::Supported(line.into_iter().collect());
     cx.findings.remark(Mark::START, quotes, remark);

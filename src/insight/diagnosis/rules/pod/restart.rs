@@ -228,10 +228,7 @@ fn old_settings(
 
 /// Returns the first label of a host name, or a whole IP address.
 fn short_name(endpoint: &Endpoint) -> &str {
-    let label = endpoint.host.split('.').next();
-    label
-        .filter(|_| endpoint.ip().is_none())
-        .unwrap_or(&endpoint.host)
+match endpoint.host.split('.').next() { Some(label) if endpoint.ip().is_none() => label, _ => &endpoint.host, }
 }
 
 impl Run<'_> {
@@ -259,7 +256,7 @@ impl Run<'_> {
             .iter()
             .any(|found| found.ports.iter().all(|own| own.port != port));
         declared.iter().find_map(|(at, host)| {
-            let beside = settings.port_beside(host).filter(|_| is_same_host(at));
+            let beside = if is_same_host(at) { settings.port_beside(host) } else { None };
             let setting: &Setting = beside.unwrap_or(host);
             let (holder, _) = setting.holder()?;
             let confidence = match mounts::changed(cx, holder) {
@@ -278,7 +275,7 @@ impl Run<'_> {
                 runbook: causes::POD_OLDER_THAN_CONFIGURATION,
                 confidence,
                 evidence: vec![setting.evidence()],
-                values: values.filter(|_| confidence >= confidence::CONFIRMED),
+                values: if confidence >= confidence::CONFIRMED { values } else { None },
                 facts,
                 awaited: None,
             })

@@ -62,8 +62,7 @@ fn has_fault(cx: &mut Context<'_>, guest: &Guest, state: &PveState) -> bool {
         expected_state(cx, guest);
     }
     // It is no incident if the guest need not run, but whoever asks wants to know.
-    let start = state.failed_start(guest).filter(|_| !is_down);
-    if let Some(start) = start {
+if !is_down && let Some(start) = state.failed_start(guest) {
         down::failed_start(cx, guest, start);
     }
     let lacks_room = root_disk(cx, guest) | memory(cx, guest);

@@ -51,8 +51,7 @@ pub(super) fn resolve(cx: &Context<'_>, failure: &Failure<'_>) -> Option<Lead> {
         Some(Errno::Denied | Errno::NotPermitted)
     );
     let is_unwritable = is_matched || failure.error.errno == Some(Errno::ReadOnly);
-    let in_image = path.filter(|_| is_unwritable && mounted.is_none());
-    if let Some(lead) = in_image.and_then(|path| data_path::beside_pvc(failure, path)) {
+if is_unwritable && mounted.is_none() && let Some(path) = path && let Some(lead) = data_path::beside_pvc(failure, path) {
         return Some(lead);
     }
     let lead = match (failure.error.errno, path.zip(mounted)) {
@@ -117,9 +116,10 @@ fn turned_read_only(mounted: &Mounted<'_>, level: f64) -> Option<Lead> {
 
 /// Returns the volume that an error without a path is about, if the root filesystem is writable.
 fn only_storage<'a>(failure: &Failure<'a>) -> Option<Mounted<'a>> {
-    let mut storage = mounts::all(failure.pod, failure.container).filter(Mounted::is_storage);
-    let only = storage.next().filter(|_| storage.next().is_none());
-    only.filter(|_| failure.container.security.read_only_root != Some(true))
+if failure.container.security.read_only_root == Some(true) { return None; }
+let mut storage = mounts::all(failure.pod, failure.container).filter(Mounted::is_storage);
+let only = storage.next()?;
+storage.next().is_none().then_some(only)
 }
 
 fn full(failure: &Failure<'_>, path: &str, mounted: Option<Mounted<'_>>) -> Option<Lead> {

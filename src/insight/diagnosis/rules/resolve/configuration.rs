@@ -173,10 +173,10 @@ fn by_value<'f>(failure: &'f Failure<'_>) -> Option<&'f Setting> {
             let flag = format!("--{word}");
             !setting.is_code && (has_word(setting.text(), word) || has_word(setting.text(), &flag))
         };
-        settings
+        if word.len() < MIN_WORD { return None; }
+settings
             .iter()
             .find(is_given)
-            .filter(|_| word.len() >= MIN_WORD)
     };
     error
         .variables()
@@ -215,6 +215,7 @@ fn only_file<'f>(failure: &'f Failure<'f>) -> Option<&'f File<'f>> {
         lines.next().is_some_and(|(_, setting)| !setting.is_code)
     };
     let mut files = failure.settings.files.iter().filter(is_configuration);
-    let only = files.next().filter(|_| files.next().is_none());
-    only.filter(|_| has_place && failure.error.paths().is_empty())
+let only = files.next()?;
+let is_only = files.next().is_none();
+(is_only && has_place && failure.error.paths().is_empty()).then_some(only)
 }

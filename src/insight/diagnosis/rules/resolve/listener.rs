@@ -105,13 +105,9 @@ fn taken(cx: &Context<'_>, failure: &Failure<'_>, port: Option<i32>) -> Option<L
     let mut others = others.filter(|other| other.name != failure.container.name);
     let own = served(failure.container);
     others.find_map(|other| {
-        let mut wanted = port
-            .iter()
-            .chain(own.iter().filter(|_| port.is_none()))
-            .copied();
-        let theirs = served(other);
-        let shared =
-            wanted.find(|port| theirs.contains(port) || ports::is_configured(other, *port));
+let wanted = if port.is_some() { port.as_slice() } else { own.as_slice() };
+let theirs = served(other);
+let shared = wanted.iter().copied().find(|port| theirs.contains(port) || ports::is_configured(other, *port));
         let shared = shared.or_else(|| {
             let mut theirs = theirs.iter().copied();
             theirs.find(|port| ports::is_configured(failure.container, *port))

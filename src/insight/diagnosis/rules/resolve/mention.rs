@@ -17,7 +17,10 @@ pub(crate) fn add(cx: &Context<'_>, finding: &mut Finding) {
         .any(|name| finding.facts.contains_key(*name));
     let mut lines = finding.evidence.iter();
     let found = lines.find_map(|line| Some((line, line.log.as_ref()?)));
-    let Some((line, key)) = found.filter(|_| !finding.symptom && !is_placed) else {
+    if finding.symptom || is_placed {
+        return;
+    }
+let Some((line, key)) = found else {
         return;
     };
     let pod = cx.inventory().pods.find(&key.namespace, &key.pod);
@@ -71,8 +74,8 @@ fn server_setting(cx: &Context<'_>, failure: &Failure<'_>) -> Option<(String, Ev
 fn mounted_directory(cx: &Context<'_>, failure: &Failure<'_>) -> Option<(String, Evidence)> {
     let path = *failure.error.operands().first()?;
     let mounted = failure
-        .mount_at(path)
-        .filter(|_| failure.file_at(path).is_none())?;
+        .mount_at(path)?;
+if failure.file_at(path).is_some() { return None; }
     let files = missing_file::names(&mounted.files(cx)?);
     let place = format!(
         "{} at {}, which has {files}",

@@ -115,9 +115,9 @@ pub(crate) fn exit(
     let Some(container) = pod.spec.container(container) else {
         return false;
     };
-    let found = program::usage(cx, pod, container)
-        .filter(|_| !log_explains || cx.has_cause(causes::APP_CONFIG_ERROR))
-        .or_else(|| {
+let mut usage = program::usage(cx, pod, container);
+if log_explains && !cx.has_cause(causes::APP_CONFIG_ERROR) { usage = None; }
+let found = usage.or_else(|| {
             let lead = (code == 0).then(|| program::daemonizes(cx, pod, container))??;
             let path = format!("status.containerStatuses[{}]", container.name);
             Some(lead.quoting([field(&pod.reference(), &path, "exit code 0")]))
@@ -167,10 +167,9 @@ fn conclude(
     }));
     finding.quote(lead.evidence);
     let mut pairs = finding.evidence.windows(2);
-    let values = pairs
-        .find_map(|pair| Comparison::between(pair[0].clone(), pair[1].clone()))
-        .filter(|_| lead.confidence >= confidence::CONFIRMED);
-    if let Some(error) = error.filter(|_| values.is_some()) {
+    let values = if lead.confidence >= confidence::CONFIRMED { pairs
+        .find_map(|pair| Comparison::between(pair[0].clone(), pair[1].clone())) } else { None };
+    if values.is_some() && let Some(error) = error {
         let is_rival =
             |found: &Finding| (found.object == own || !found.confirmed) && quotes(found, error);
         cx.findings

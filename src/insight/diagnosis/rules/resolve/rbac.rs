@@ -97,11 +97,8 @@ fn accounts(binding: &Custom) -> impl Iterator<Item = (&str, &str)> {
     binding.list("subjects").iter().filter_map(|subject| {
         let namespace = subject["namespace"].as_str();
         let namespace = namespace.unwrap_or(binding.meta.namespace());
-        let name = subject["name"].as_str();
-        Some((
-            namespace,
-            name.filter(|_| subject["kind"] == "ServiceAccount")?,
-        ))
+if subject["kind"] != "ServiceAccount" { return None; }
+Some((namespace, subject["name"].as_str()?))
     })
 }
 

@@ -140,7 +140,7 @@ fn resource_facts(
             ("largest", format_amount(largest))
         });
     }
-    let launcher = memory::of_launcher(inventory, pod).filter(|_| resource == "memory");
+    let launcher = if resource == "memory" { memory::of_launcher(inventory, pod) } else { None };
     let overhead = launcher.as_ref().map_or(Quantity::ZERO, |own| own.overhead);
     if let Some(launcher) = launcher {
         facts.push(("sized_by", launcher.setting));
@@ -150,7 +150,7 @@ fn resource_facts(
     let is_partial = [Kind::Node, Kind::Pod]
         .into_iter()
         .any(|kind| inventory.is_unlisted_in_paste(kind));
-    if let Some((free, node)) = best.filter(|_| !is_partial) {
+    if !is_partial && let Some((free, node)) = best {
         let free = if is_bytes { in_mebibytes(free) } else { free };
         facts.push(("free", format_amount(free)));
         facts.push(("best", node.to_string()));
@@ -264,7 +264,8 @@ pub(crate) fn unavailable_volume_node<'a>(cx: &Context<'a>, pod: &Pod) -> Option
             .nodes
             .iter()
             .filter(|node| terms.iter().any(|term| term.accepts(node)));
-        let node = allowed.next().filter(|_| allowed.next().is_none())?;
+        let node = allowed.next()?;
+if allowed.next().is_some() { return None; }
         (node.unschedulable || !node.conditions.as_slice().holds("Ready")).then_some(&**node)
     })
 }

@@ -144,7 +144,7 @@ fn no_scheduler(cx: &mut Context<'_>, pod: &Pod, object: &ObjectRef) {
     let custom = name != "default-scheduler";
     if custom || !runs {
         let named = field(object, "spec.schedulerName", name);
-        let values = Comparison::differs(named.clone(), "default-scheduler").filter(|_| !runs);
+        let values = if runs { None } else { Comparison::differs(named.clone(), "default-scheduler") };
         let level = if custom {
             confidence::CONFIRMED
         } else {

@@ -11,7 +11,7 @@ use crate::{
 /// Checks the StorageClass of a pending PVC.
 pub(super) fn examine(cx: &mut Context<'_>, claim: &Claim) {
     let is_waiting = claim.phase == "Pending" && claim.volume.is_empty();
-    if let Some(class) = claim.class_name().filter(|_| is_waiting) {
+    if is_waiting && let Some(class) = claim.class_name() {
         check_capacity(cx, claim, class);
         several_defaults(cx, class);
     }
@@ -72,7 +72,10 @@ fn several_defaults(cx: &mut Context<'_>, class: &str) {
     let newest = inventory
         .default_class()
         .filter(|storage_class| **storage_class.meta.name() == *class);
-    let Some(newest) = newest.filter(|_| defaults.len() > 1) else {
+    if defaults.len() <= 1 {
+        return;
+    }
+let Some(newest) = newest else {
         return;
     };
     let names: Vec<&str> = defaults

@@ -32,9 +32,8 @@ pub(crate) fn examine(cx: &mut Context<'_>, store: &Store, object: &ObjectRef) -
     let text = format!("{used} of {capacity} used: {}", forecast.describe());
     let facts = [("store", &*store.to_string()), ("forecast", &*summary)];
     let usage = field(object, "usage history", text);
-    let values = Comparison::exceeds(&usage, forecast.urgency(), Level::Ok);
     // A forecast is not a measurement.
-    let values = values.filter(|_| cause == causes::DISK_FULL);
+    let values = if cause == causes::DISK_FULL { Comparison::exceeds(&usage, forecast.urgency(), Level::Ok) } else { None };
     cx.confirm(values, cause, object, confidence, vec![usage], &facts);
     true
 }

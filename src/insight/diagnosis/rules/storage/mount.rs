@@ -93,10 +93,12 @@ pub(super) fn report_unexplained(
 /// Examines the node plugins that have to unmount the volumes of a pod that is stuck terminating.
 pub(crate) fn unmount(cx: &mut Context<'_>, pod: &Pod) {
     let inventory = cx.inventory();
-    let Some(node) = pod
+    if cx.has_root_cause(confidence::SUPPORTED) {
+        return;
+    }
+let Some(node) = pod
         .node
         .as_deref()
-        .filter(|_| !cx.has_root_cause(confidence::SUPPORTED))
     else {
         return;
     };

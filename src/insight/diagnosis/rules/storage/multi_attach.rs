@@ -214,10 +214,10 @@ fn examine_other_node(
 fn is_rolling_over(cx: &Context<'_>, old: &Pod, new: &Pod) -> bool {
     let inventory = cx.inventory();
     let owner = inventory.workload_of(&new.reference());
-    let deployment = inventory
+    if owner.kind != "Deployment" { return false; }
+let deployment = inventory
         .deployments
-        .get(&owner.key)
-        .filter(|_| owner.kind == "Deployment");
+        .get(&owner.key);
     deployment.is_some_and(|own| own.desired == 1 && own.strategy != "Recreate")
         && inventory.workload_of(&old.reference()) == owner
         && old.meta.deleting.time().is_none()

@@ -27,7 +27,10 @@ pub(crate) fn for_pending(cx: &mut Context<'_>, claim: &Claim, driver: &str) {
     let nodes: Vec<_> = inventory.csi_nodes.iter().filter(is_relevant).collect();
     let sets = daemon_sets(cx, driver);
     let is_csi = !sets.is_empty() || inventory.csi_drivers.find("", driver).is_some();
-    let Some(first) = nodes.first().filter(|_| is_csi) else {
+    if !is_csi {
+        return;
+    }
+let Some(first) = nodes.first() else {
         return;
     };
     let registered = nodes.iter().find(|node| has(node, driver));

@@ -84,7 +84,10 @@ fn deletion(cx: &mut Context<'_>, volume: &Volume) -> bool {
     // The first attempts often come before the volume is detached.
     let keeps_failing =
         failure.is_some_and(|event| event.count > 2 && !event.message.contains("still attached"));
-    let Some(driver) = csi_drivers::driver_of(volume).filter(|_| is_late || keeps_failing) else {
+    if !is_late && !keeps_failing {
+        return false;
+    }
+let Some(driver) = csi_drivers::driver_of(volume) else {
         return false;
     };
     let before = cx.findings.mark();

@@ -180,8 +180,7 @@ fn failed_transfers<'a>(cx: &mut Context<'_>, transfers: impl Iterator<Item = &'
 /// Examines why a transfer has not started. Returns whether something keeps it from starting.
 fn not_started(cx: &mut Context<'_>, restore: &Custom, transfer: &Custom) -> bool {
     let Some(key) = restores::pod_of(transfer) else {
-        let pvc = restores::pvc_of(transfer).filter(|_| is_overdue(cx, transfer));
-        return pvc.is_some_and(|pvc| waits_for(cx, restore, &Kind::Claim.at(&pvc)));
+return restores::pvc_of(transfer).is_some_and(|pvc| is_overdue(cx, transfer) && waits_for(cx, restore, &Kind::Claim.at(&pvc)));
     };
     match cx.look_up(Kind::Pod, &cx.inventory().pods, &key) {
         Lookup::Found(pod) if restores::is_through(transfer, pod) => {
@@ -264,7 +263,7 @@ pub(crate) fn waiting_pod(cx: &mut Context<'_>, pod: &Pod) {
             .is_some_and(|since| cx.is_older_than(since, START_SECONDS))
     });
     let untaken = all.iter().find(|it| matches!(phase(it), "" | "New"));
-    if let Some(transfer) = untaken.filter(|_| waits_long) {
+    if waits_long && let Some(transfer) = untaken {
         let agent = Kind::DaemonSet.at(&Key::new(transfer.meta.namespace(), "node-agent"));
         if !rules::resource(cx, &agent) {
             let evidence = phase_field(transfer);

@@ -126,7 +126,8 @@ fn candidate(claim: &Claim, volume: &Volume, wanted: &str, has_others: bool) -> 
             .map_or(String::new(), |(key, _)| key.to_string());
         return Some(taken(confidence::CERTAIN, "spec.claimRef", holder));
     }
-    let (path, first) = mismatched.first().filter(|_| !bound && !released)?;
+    if bound || released { return None; }
+let (path, first) = mismatched.first()?;
     let weight = if named || selected || reserved {
         confidence::WEAK
     } else {
@@ -193,8 +194,7 @@ fn no_match(
     });
     let none = field(object, "(compared with the PVs)", "none is available");
     let offered = near.first().map_or(&none, |candidate| &candidate.evidence);
-    let values = Comparison::against(evidence.last(), offered)
-        .filter(|_| confidence >= confidence::CONFIRMED);
+    let values = if confidence >= confidence::CONFIRMED { Comparison::against(evidence.last(), offered) } else { None };
     evidence.extend(near.into_iter().take(3).map(|candidate| candidate.evidence));
     cx.fail("no PV matches the PVC", "");
     let facts = [

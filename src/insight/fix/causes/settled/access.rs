@@ -56,9 +56,9 @@ fn add_mode(case: &Case<'_>, bits: i64, adjective: &str) -> Option<Vec<Remedy>> 
 
 /// Runs a container that changes owners as root. That is settled only for an init container.
 pub(super) fn chown(case: &Case<'_>) -> Option<Vec<Remedy>> {
-    let container = case
-        .container()
-        .filter(|_| case.fact("rootless_scc").is_none())?;
+    if case.fact("rootless_scc").is_some() { return None; }
+let container = case
+        .container()?;
     let field = |key: &str| container.field(&["securityContext", key]);
     let mut edits = vec![set(field("runAsUser"), 0)];
     let of_pod = case.target.pod_field(&["securityContext", "runAsNonRoot"]);

@@ -116,9 +116,9 @@ pub(super) fn workload(
         &*cause.object.kind,
         "ConfigMap" | "Secret" | "ServiceAccount"
     );
-    let quoted = cause.evidence.iter().map(|evidence| &evidence.object);
-    let mut objects = std::iter::once(&cause.object).chain(quoted.filter(|_| is_referred_to));
-    let found = objects.find(|object| WITH_PODS.contains(&&*object.kind))?;
+let mut objects = vec![&cause.object];
+if is_referred_to { objects.extend(cause.evidence.iter().map(|evidence| &evidence.object)); }
+let found = objects.into_iter().find(|object| WITH_PODS.contains(&&*object.kind))?;
     Some(declared_object(inventory, found))
 }
 

@@ -67,7 +67,8 @@ pub(super) fn backend(case: &Case<'_>) -> Option<Vec<Remedy>> {
         ("backendRefs", "name"),
     ];
     let is_local = case.fact("service_ns")? == &*case.target.object.key.namespace;
-    let missing = case.fact("service").filter(|_| is_local)?;
+    if !is_local { return None; }
+let missing = case.fact("service")?;
     Some(rename(case, "Service", missing, &fields))
 }
 
@@ -218,10 +219,9 @@ fn references<'m>(case: &Case<'m>, fields: &[Field], name: &str) -> Vec<Referenc
         for (index, item) in value.as_array().into_iter().flatten().enumerate() {
             let path = match item["name"]
                 .as_str()
-                .filter(|_| NAMED_LISTS.contains(&parent))
             {
-                Some(name) => path.clone().item("name", name),
-                None => nth(path.clone(), index),
+                Some(name) if NAMED_LISTS.contains(&parent) => path.clone().item("name", name),
+                _ => nth(path.clone(), index),
             };
             open.push((path, parent, item));
         }

@@ -140,11 +140,7 @@ fn way(request: &Request<'_>, placement: &Placement) -> Result<Step, String> {
                 "the volume is made only when a pod first uses the PVC (WaitForFirstConsumer)";
             add(ImpactLevel::Plain, text.into());
         }
-        impact.extend(
-            namespace
-                .impact()
-                .filter(|_| namespace.state != NamespaceState::NotRead),
-        );
+if namespace.state != NamespaceState::NotRead { impact.extend(namespace.impact()); }
         impact.extend(request.kept_volume_lines(&key));
     }
     let restore = SnapshotRestore {

@@ -189,8 +189,8 @@ pub(super) fn of_uninspectable(plan: &mut OperationPlan, resource: &AppResource)
 
 /// A resource's object, if it is in this cluster.
 pub(super) fn live(cx: &ImpactContext<'_>, app: &App, resource: &AppResource) -> Option<Object> {
-    let object = cx.inventory.object(&resource.reference());
-    object.filter(|_| app.deploys_beside_itself())
+    if !app.deploys_beside_itself() { return None; }
+cx.inventory.object(&resource.reference())
 }
 
 /// The options of a resource's object. One that was not read has none.

@@ -220,7 +220,7 @@ pub(in crate::redbutton) fn of_auto_sync_on(
     preview: &Preview,
 ) {
     // a typed command may change the settings of an auto-sync that is already on
-    let resting = app.resting_sync.filter(|_| !preview.typed.drops_settings);
+    let resting = if preview.typed.drops_settings { None } else { app.resting_sync };
     let kept = app.auto_sync.or(resting);
     let auto = kept.unwrap_or_default();
     let deploy = Deploy {

@@ -118,11 +118,8 @@ pub(super) fn rollout_blocker(
     pods: &[&Pod],
 ) -> Option<Blocker> {
     blocker(plan, cx, workload, template).or_else(|| {
-        let alike = pods
-            .iter()
-            .copied()
-            .filter(|_| *template == *workload.template);
-        let forecast = placement::of_replacements(cx, alike);
+let alike: &[&Pod] = if *template == *workload.template { pods } else { &[] };
+let forecast = placement::of_replacements(cx, alike.iter().copied());
         pods.iter()
             .find_map(|pod| match forecast.placement(&pod.meta.key)? {
                 PodPlacement::Nowhere(reason) => Some(Blocker::Unschedulable(reason.to_string())),

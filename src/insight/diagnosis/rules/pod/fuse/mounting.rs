@@ -51,7 +51,7 @@ pub(super) fn examine(
     } else if let Some(error) = error(&[causes::FUSE_MOUNT_POINT_MISSING]) {
         Some((causes::FUSE_MOUNT_POINT_MISSING, error, command()))
     } else {
-        let holder = mount.holder.filter(|_| can_meet_dead_mount(pod, mount));
+        let holder = if can_meet_dead_mount(pod, mount) { mount.holder } else { None };
         error(&OF_DEAD_MOUNT).zip(holder).map(|(error, holder)| {
             let propagation = fields::volume_mount(pod, mount.container, holder);
             (causes::FUSE_MOUNT_LEFT_BEHIND, error, propagation)

@@ -94,7 +94,7 @@ fn report<'a>(
     facts.extend(mount.holder.map(|holder| ("volume", &*holder.volume)));
     let command = fields::command(pod, mount.container);
     let values =
-        Comparison::against(Some(&obstacle.evidence), &command).filter(|_| obstacle.is_certain);
+        if obstacle.is_certain { Comparison::against(Some(&obstacle.evidence), &command) } else { None };
     let evidence = vec![obstacle.evidence, command];
     cx.confirm(
         values,
@@ -160,7 +160,8 @@ fn not_shared<'a>(pod: &Pod, mount: &FuseMount<'_>, app: &'a Container) -> Optio
 }
 
 fn not_sent<'a>(pod: &Pod, mount: &FuseMount<'a>, (reader, _): Reader<'a>) -> Option<Obstacle<'a>> {
-    let holder = mount.holder.filter(|_| !mount.is_propagated())?;
+    if mount.is_propagated() { return None; }
+let holder = mount.holder?;
     Some(Obstacle {
         runbook: causes::FUSE_MOUNT_NOT_PROPAGATED,
         reader,

@@ -100,7 +100,7 @@ fn service_with_port<'a>(
     let mut all = all.filter(|it| !callee::selects(it, pod) && ports::serves(it, port));
     let first = all.next()?;
     let is_only = all.all(|other| other.selector == first.selector);
-    services.get(&first.meta.key).filter(|_| is_only)
+    if is_only { services.get(&first.meta.key) } else { None }
 }
 
 /// Loopback reaches only the containers of the same pod.
@@ -142,7 +142,8 @@ fn loopback(cx: &Context<'_>, failure: &Failure<'_>, target: &Target<'_>) -> Opt
         .iter()
         .filter_map(|(_, (port, _))| with_port?.corrected(wrong, port))
         .collect();
-    let (container, (port, shown)) = siblings.into_iter().next().filter(|_| setting.is_some())?;
+setting?;
+let (container, (port, shown)) = siblings.into_iter().next()?;
     let lead = Lead::new(causes::LOOPBACK_WRONG_PORT, confidence::CONFIRMED)
         .changing(with_port)
         .correcting(corrections)
@@ -216,7 +217,7 @@ pub(super) fn unknown_name(cx: &Context<'_>, call: &Call<'_>, target: &Target<'_
     if let Some(lead) = pod_name(cx, target) {
         return Some(lead);
     }
-    let service = target.service.as_ref().filter(|_| target.key.is_some());
+    let service = if target.key.is_some() { target.service.as_ref() } else { None };
     if let Some(alias) = service.filter(|service| !service.external_name.is_empty()) {
         let (object, name) = (alias.reference(), &*alias.external_name);
         let lead = Lead::new(causes::SERVICE_NOT_FOUND, confidence::STRONG)
@@ -230,8 +231,8 @@ pub(super) fn unknown_name(cx: &Context<'_>, call: &Call<'_>, target: &Target<'_
     {
         return None;
     }
-    let lead = match target.key.as_ref().filter(|_| target.is_absent) {
-        Some(key) if setting.is_some() => {
+    let lead = match target.key.as_ref() {
+        Some(key) if target.is_absent && setting.is_some() => {
             Lead::new(causes::ADDRESS_UNKNOWN_SERVICE, confidence::CERTAIN)
                 .checked(format!("Service {key} does not exist"))
         }
@@ -310,14 +311,18 @@ pub(super) fn intended(cx: &Context<'_>, call: &Call<'_>, target: &Target<'_>) -
         let namespace = only.meta.namespace();
         return Some(format!("{name}.{namespace}, in namespace {namespace}"));
     }
-    let by_port = service_with_port(cx, call.failure, port).filter(|_| target.key.is_some());
-    Some(by_port?.meta.name().to_string())
+target.key.as_ref()?;
+let by_port = service_with_port(cx, call.failure, port)?;
+Some(by_port.meta.name().to_string())
 }
 
 /// If a workload has the name that was called, the address is right and its Service is missing.
 /// Returns whether that is so, or a quota keeps the Service from being created.
 pub(super) fn lacks_service(cx: &mut Context<'_>, call: &Call<'_>, target: &Target<'_>) -> bool {
-    let Some(key) = target.key.as_ref().filter(|_| target.is_absent) else {
+    if !target.is_absent {
+        return false;
+    }
+let Some(key) = target.key.as_ref() else {
         return false;
     };
     let index = cx.index(&key.namespace);
@@ -352,15 +357,15 @@ fn wrong_scheme(call: &Call<'_>) -> Option<Lead> {
             ),
             _ => (
                 causes::URL_WITHOUT_SCHEME,
-                setting
-                    .corrected(host, format!("http://{host}"))
-                    .filter(|_| is_bare),
+                if is_bare { setting
+                    .corrected(host, format!("http://{host}")) } else { None },
             ),
         };
         let lead = Lead::new(runbook, confidence::STRONG).with("endpoint", &target.at);
         Some(lead.changing(Some(setting)).correcting([correction?]))
     });
-    all.next().filter(|_| all.next().is_none())
+    let only = all.next()?;
+all.next().is_none().then_some(only)
 }
 
 /// A request that names the pod's own IP address as its host comes from a probe.

@@ -57,8 +57,8 @@ impl<'f> Target<'f> {
         setting: Option<&'f Setting>,
     ) -> Self {
         let (inventory, namespace) = (cx.inventory(), pod.meta.namespace());
-        let key = addresses::service_of(&at.host, inventory, namespace);
-        let key = key.filter(|_| !is_local(cx, pod, &at));
+        let mut key = addresses::service_of(&at.host, inventory, namespace);
+        if key.is_some() && is_local(cx, pod, &at) { key = None; }
         let look_up = |key| inventory.look_up(Kind::Service, &inventory.services, key);
         Self {
             is_absent: key.as_ref().is_some_and(|key| look_up(key).is_absent()),
@@ -198,9 +198,7 @@ pub(super) fn configured<'f>(cx: &Context<'_>, failure: &'f Failure<'f>) -> Vec<
         };
         if is_destination && at.host != "0.0.0.0" {
             let target = Target::new(cx, pod, at, Some(setting));
-            let service = target.service.as_ref().filter(|_| target.at.port.is_none());
-            let is_own_name = service
-                .is_some_and(|own| **own.meta.name() == *target.at.host && selects(own, pod));
+let is_own_name = target.at.port.is_none() && target.service.as_ref().is_some_and(|own| **own.meta.name() == *target.at.host && selects(own, pod));
             if !is_own_name && !all.iter().any(|other| other.is_same(&target)) {
                 all.push(target);
             }
@@ -220,8 +218,7 @@ fn named<'f>(
     let with_setting = |at: Endpoint| {
         let mut target = Target::new(cx, pod, at, None);
         let same = configured.iter().find(|other| other.is_same(&target));
-        let by_word = failure.settings.containing(&target.at.host).next();
-        let by_word = by_word.filter(|_| !target.at.is_loopback());
+        let by_word = if target.at.is_loopback() { None } else { failure.settings.containing(&target.at.host).next() };
         target.setting = same.and_then(|same| same.setting).or(by_word);
         target.at.port = target.at.port.or(same.and_then(|same| same.at.port));
         target
@@ -232,8 +229,8 @@ fn named<'f>(
         target.service.is_some() || configured.iter().any(|other| other.is_same(target))
     };
     // What follows in a proxy's error describes its own client.
-    let text = failure.error.text.split(", client: ").next();
-    let words = hostnames::words(text.filter(|_| !error.is_own_answer).unwrap_or_default());
+    let text = if error.is_own_answer { None } else { failure.error.text.split(", client: ").next() };
+let words = hostnames::words(text.unwrap_or_default());
     let is_host = |word: &&str| {
         let service = cx.inventory().services.find(pod.meta.namespace(), word);
         let is_other = service.is_some_and(|service| word.len() > 2 && !selects(service, pod));
@@ -250,7 +247,7 @@ fn named<'f>(
         .iter()
         .find(is_set_up)
         .or_else(|| addresses.iter().find(has_domain));
-    let doubtful = addresses.first().filter(|_| error.fault.is_lookup());
+    let doubtful = if error.fault.is_lookup() { addresses.first() } else { None };
     sure.cloned()
         .into_iter()
         .chain(by_word)
@@ -271,7 +268,8 @@ fn only_unavailable<'f>(cx: &Context<'_>, pod: &Pod, port: Option<i32>) -> Optio
                 || index.all_workloads().is_empty();
             had_pods && !selects(service, pod) && ports::serves(service, port)
         });
-    let only = down.next().filter(|_| down.next().is_none())?;
+    let only = down.next()?;
+if down.next().is_some() { return None; }
     let host = only.meta.name().to_string();
     Some(Target::new(cx, pod, Endpoint { host, port }, None))
 }

@@ -58,7 +58,10 @@ fn compare(cx: &Context<'_>, call: &Call<'_>) -> Option<Lead> {
     };
     let is_unknown = call.fault == Fault::UnknownLogin;
     let lead = other_name(failure, &server, is_unknown)
-        .or_else(|| passwords(cx, call, &server, service).filter(|_| !is_unknown))?;
+        .or_else(|| {
+let lead = passwords(cx, call, &server, service)?;
+(!is_unknown).then_some(lead)
+})?;
     let name = cx.inventory().workload_of(&pod.reference()).key.name;
     Some(lead.with("server_name", name))
 }
@@ -131,7 +134,8 @@ fn passwords(
     let own = client.password(service);
     if call.fault == Fault::NoPassword || own.is_none() && client.settings.unread.is_empty() {
         let lead = Lead::new(causes::LOGIN_WITHOUT_PASSWORD, confidence::STRONG);
-        return Some(with_server(lead.naming(own))).filter(|_| theirs.is_some() || own.is_some());
+let lead = with_server(lead.naming(own));
+return (theirs.is_some() || own.is_some()).then_some(lead);
     }
     let own = own?;
     let is_same_key = own.holder().is_some() && own.holder() == theirs.and_then(Setting::holder);
@@ -205,8 +209,8 @@ impl<'s> Side<'s> {
 
     fn value(&self, cx: &Context<'s>, setting: &Setting) -> Option<Value<'s>> {
         if let Some((object, key)) = setting.holder() {
-            let secret = Some(&object.key).filter(|_| object.kind == "Secret")?;
-            let data = cx.inventory().secret_data(secret).found()?;
+if object.kind != "Secret" { return None; }
+let data = cx.inventory().secret_data(&object.key).found()?;
             return data.values.get(key)?.as_ref().map(Value::Secret);
         }
         let name = setting.variable()?;

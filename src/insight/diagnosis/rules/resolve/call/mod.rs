@@ -112,7 +112,8 @@ pub(super) fn address_of<'f>(
 ) -> Option<(String, Option<&'f Setting>)> {
     let call = Call::of(cx, failure);
     let is_about_address = call.is_certain() && call.fault != Fault::SchemaMissing;
-    let target = call.target().filter(|_| is_about_address)?;
+    if !is_about_address { return None; }
+let target = call.target()?;
     Some((target.at.to_string(), target.setting))
 }
 

@@ -72,7 +72,7 @@ fn is_down(cx: &mut Context<'_>, call: &Call<'_>, service: &Service, port: Optio
         ready > 0,
         &state,
     );
-    if let Some(since) = recovery(call, &backends).filter(|_| call.server().is_some()) {
+    if let Some(since) = recovery(call, &backends) && call.server().is_some() {
         let (cause, facts) = (causes::DEPENDENCY_IS_BACK, [("service", &*key.name)]);
         let (values, own) = (Comparison::between(line, since), client.reference());
         cx.confirm(
@@ -108,7 +108,8 @@ fn is_down(cx: &mut Context<'_>, call: &Call<'_>, service: &Service, port: Optio
         });
     }
     let owners = workloads::backing_workloads(cx, service).into_iter();
-    for owner in owners.filter(|_| backends.is_empty()) {
+    if backends.is_empty() {
+for owner in owners {
         objects.push(owner.reference());
         cx.descend(&owner.reference(), |cx| match owner.desired {
             0 => {
@@ -117,6 +118,7 @@ fn is_down(cx: &mut Context<'_>, call: &Call<'_>, service: &Service, port: Optio
             _ => _ = workload::examine(cx, &owner),
         });
     }
+}
     let is_explained = explain(cx, call, &objects, before);
     if ready == 0 {
         let values = Comparison::between(line, field(&object, "endpoints", state));
@@ -134,10 +136,10 @@ fn is_down(cx: &mut Context<'_>, call: &Call<'_>, service: &Service, port: Optio
 fn recovery(call: &Call<'_>, backends: &[Arc<Pod>]) -> Option<Evidence> {
     let status = call.failure.pod.status_of(&call.failure.container.name)?;
     let is_running = matches!(status.state, ContainerState::Running(_));
-    let ended = status
+    if is_running { return None; }
+let ended = status
         .last_termination()?
-        .finished
-        .filter(|_| !is_running)?;
+        .finished?;
     let ready = backends.iter().filter(|pod| pod.is_ready()).map(|pod| {
         let condition = pod.conditions.as_slice().condition("Ready");
         (condition.and_then(|ready| ready.since.time()), pod)
@@ -188,11 +190,8 @@ pub(super) fn explain(
 /// Reports a client that cannot reach a Service although its pods are ready.
 pub(super) fn reachable(cx: &mut Context<'_>, call: &Call<'_>) -> bool {
     let (client, signal) = (call.failure.pod.reference(), call.failure.signal);
-    let service = call.server().filter(|_| call.tie == Tie::Named);
-    let pods = service.map(|service| ready_pods(cx, call, service));
-    let Some(service) = service.filter(|_| pods.is_some_and(|pods| !pods.is_empty())) else {
-        return false;
-    };
+let Some(service) = call.server() else { return false; };
+if call.tie != Tie::Named || ready_pods(cx, call, service).is_empty() { return false; }
     // An error that a runbook knows is the server's answer.
     let is_answer = cx
         .findings
@@ -222,7 +221,7 @@ pub(super) fn ready_pods(
     pods.retain(|pod| pod.is_ready() && pod.meta.key != call.failure.pod.meta.key);
     pods.compact_sort_by_cached_key(|pod| !repeated_errors::keeps_failing(cx, pod));
     pods.truncate(MAX_PODS);
-    if let Some(pod) = pods.first().filter(|_| call.is_certain()) {
+    if call.is_certain() && let Some(pod) = pods.first() {
         for container in &pod.spec.containers {
             cx.request_log(pod, &container.name);
         }
@@ -241,7 +240,7 @@ pub(super) fn answered(cx: &mut Context<'_>, call: &Call<'_>) -> bool {
     if Wording::of(&signal.text).has(Sense::Rejection) && call.status.is_none() {
         return false;
     }
-    let server = call.server().filter(|_| call.is_certain());
+    let server = if call.is_certain() { call.server() } else { None };
     let confidence = match call.fault {
         Fault::ReadOnlyServer => confidence::STRONG,
         _ => confidence::POSSIBLE,
@@ -308,7 +307,7 @@ fn last_errors(cx: &mut Context<'_>, call: &Call<'_>, server: &Pod) {
         }
         let has_sent = |line: &String| line.contains(&format!(" {status} "));
         let repeated = errors.iter().find(|entry| entry.count >= MIN_REPEATS);
-        if let Some(entry) = repeated.filter(|_| log.digest.tail.iter().any(has_sent)) {
+        if let Some(entry) = repeated && log.digest.tail.iter().any(has_sent) {
             let facts = [
                 ("container", &*log.key.container),
                 ("client", &*client.key.name),

@@ -66,7 +66,7 @@ pub(super) fn limit(cx: &mut Context<'_>, call: &Call<'_>, limit: Limit) -> bool
     let may_have_it =
         own.any(|it| sets_it(&it)) || limit == Limit::Disk && pod.claims().count() > 0;
     let is_own = may_have_it && call.tie != Tie::Named && call.status.is_none();
-    let only = servers.first().filter(|_| call.server().is_some());
+    let only = if call.server().is_some() { servers.first() } else { None };
     let assumed = is_own.then_some(pod).or(only.map(|pod| &**pod));
     let Some(server) = shown.as_deref().or(assumed) else {
         return false;

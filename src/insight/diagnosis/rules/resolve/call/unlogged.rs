@@ -36,10 +36,12 @@ const MIN_WORD_LEN: usize = 6;
 pub(crate) fn declared(cx: &mut Context<'_>, pod: &Pod) -> bool {
     let mut failing = false;
     for address in addresses::in_spec(&pod.spec) {
-        let key = address.service(cx.inventory(), pod.meta.namespace());
-        let Some(key) = key.filter(|_| !callee::is_local(cx, pod, &address.endpoint())) else {
+        let Some(key) = address.service(cx.inventory(), pod.meta.namespace()) else {
             continue;
         };
+if callee::is_local(cx, pod, &address.endpoint()) {
+            continue;
+        }
         let is_required = !address.is_optional();
         // This runs for every healthy pod, so the settings and the log are read only if in doubt.
         let is_doubtful = match cx.look_up(Kind::Service, &cx.inventory().services, &key) {
@@ -125,7 +127,7 @@ pub(crate) fn awaited(cx: &mut Context<'_>, pod: &Pod, status: &ContainerStatus)
     let log = log_tail::digests(cx, pod, &status.name).last();
     let line = log.and_then(|(key, digest)| {
         let entry = digest.errors().next_back().or(digest.retry.as_ref());
-        let last = digest.tail.last().filter(|_| is_init);
+        let last = if is_init { digest.tail.last() } else { None };
         let text = entry.map(|entry| &entry.text).or(last)?;
         Some(Signal::line(&pod.reference(), "log:app", &key, text, None))
     });
@@ -143,10 +145,13 @@ pub(crate) fn awaited(cx: &mut Context<'_>, pod: &Pod, status: &ContainerStatus)
     {
         return;
     }
-    let signal = line.filter(|_| is_init).unwrap_or_else(|| {
-        let path = format!("status.containerStatuses[{}].ready", status.name);
-        Signal::field(&pod.reference(), "field", &path, "false")
-    });
+let signal = match line {
+Some(line) if is_init => line,
+_ => {
+let path = format!("status.containerStatuses[{}].ready", status.name);
+Signal::field(&pod.reference(), "field", &path, "false")
+}
+};
     let settings = Settings::of(cx, pod, container);
     let failure = Failure::new(pod, container, &settings, &signal);
     let mut targets = callee::configured(cx, &failure);

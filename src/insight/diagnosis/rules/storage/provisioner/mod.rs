@@ -89,7 +89,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, claim: &Claim, class: &StorageClass,
             "not all of them were fetched",
         );
     }
-    if let Some(failure) = failure.filter(|_| !cx.has_root_cause(confidence::POSSIBLE)) {
+    if let Some(failure) = failure && !cx.has_root_cause(confidence::POSSIBLE) {
         // If the controller only relays an error from a node, that node's plugin has the details.
         let plugins = node_plugin_pods(cx, &driver, &failure.message);
         creation.errors(cx, &plugins).weigh(cx, None, before);
@@ -106,7 +106,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, claim: &Claim, class: &StorageClass,
     lvms::examine(cx, &driver);
     backend::probes(cx, class);
     // Provisioning was requested long ago, with no response and no error.
-    if let Some(waiting) = waiting.filter(|_| !failed && !cx.has_root_cause(confidence::POSSIBLE))
+    if let Some(waiting) = waiting && !failed && !cx.has_root_cause(confidence::POSSIBLE)
         && claim
             .meta
             .created
