@@ -254,7 +254,10 @@ pub(super) fn authorize<W>(
     };
     change
         .confirm(answer)
-        .map_err(|refused| ConfirmError::Gate(refused.1))
+        .map_err(|refused| {
+        let (_, err) = *refused;
+        ConfirmError::Gate(err)
+        })
 }
 
 fn prompt<W>(change: &Change<W>, offers_keeping: bool) -> Result<Reply, ConfirmError> {

@@ -284,7 +284,7 @@ impl ResourceList {
         if pairs.is_empty() {
             return Self(None);
         }
-        pairs.sort_by(|a, b| a.0.cmp(&b.0));
+        pairs.sort_by(|(a, _), (b, _)| a.cmp(b));
         Self(Some(pairs.into()))
     }
 
@@ -293,7 +293,8 @@ impl ResourceList {
     pub fn get(&self, name: &str) -> Option<Quantity> {
         let pairs = self.0.as_ref()?;
         let at = pairs.binary_search_by(|(key, _)| (**key).cmp(name)).ok()?;
-        Some(pairs[at].1)
+        let (_, quantity) = pairs[at];
+        Some(quantity)
     }
 
     /// Returns the amount of `name`, or zero if it is not listed.

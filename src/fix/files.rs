@@ -41,7 +41,8 @@ impl Fixer {
         let wanted = earlier.clone();
         let found = self.in_history(inventory, &own, move |history| {
             let Some(commit) = history.last_with(&wanted, &fields)? else {
-                return Ok(Err(history.commits()?.1));
+                let (_, why_incomplete) = history.commits()?;
+                return Ok(Err(why_incomplete));
             };
             let range = BeforeAfter::new(commit, history.head.clone());
             Ok(Ok((history.objects_in(&range)?, range)))

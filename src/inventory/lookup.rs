@@ -215,13 +215,15 @@ impl Inventory {
     pub fn apps_managing(&self, kind: &str, meta: &Meta) -> Vec<&Arc<App>> {
         // Nearly every fault asks this, and must not depend on all else in Argo CD's namespace.
         self.recorder.apps();
-        self.recorder.capture(|| self.search_apps(kind, meta)).0
+        let (apps, _) = self.recorder.capture(|| self.search_apps(kind, meta));
+        apps
     }
 
     /// Returns all Applications, without depending on anything else in their namespaces.
     pub(crate) fn all_apps(&self) -> Vec<&Arc<App>> {
         self.recorder.apps();
-        self.recorder.capture(|| self.apps.iter().collect()).0
+        let (apps, _) = self.recorder.capture(|| self.apps.iter().collect());
+        apps
     }
 
     fn search_apps(&self, kind: &str, meta: &Meta) -> Vec<&Arc<App>> {

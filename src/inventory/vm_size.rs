@@ -14,7 +14,8 @@ impl Inventory {
 
     /// The size that the VM's next instance gets.
     pub(crate) fn declared_vm_size(&self, vm: &Vm) -> Option<VmSize> {
-        if !vm.instance_type.0.is_empty() {
+        let (instancetype, _) = &vm.instance_type;
+        if !instancetype.is_empty() {
             return self
                 .revision_size(vm)
                 .or_else(|| self.instancetype_size(vm));
@@ -38,7 +39,8 @@ impl Inventory {
         } else {
             ("VirtualMachineClusterInstancetype", "")
         };
-        let instancetype = self.custom(kind)?.find(namespace, &vm.instance_type.0)?;
+        let (name, _) = &vm.instance_type;
+        let instancetype = self.custom(kind)?.find(namespace, name)?;
         VmSize::of_instancetype(&instancetype.body)
     }
 }

@@ -338,7 +338,7 @@ impl World {
 
     /// Returns the namespaces in which an object has a fault.
     pub(super) fn faulty_namespaces(&self) -> BTreeSet<String> {
-        self.with(|state| state.faults.keys().map(|(_, key)| key.0.clone()).collect())
+        self.with(|state| state.faults.keys().map(|(_, (namespace, _))| namespace.clone()).collect())
     }
 
     /// Returns the namespaces in which a pod or a workload changed since the previous call. The empty
@@ -491,7 +491,8 @@ impl State {
         event_type: WatchEventType,
     ) {
         if kind.group == "apps" || matches!(kind.kind, "Pod" | "Node") {
-            self.changed_namespaces.insert(object_key(kind, &object).0);
+            let (namespace, _) = object_key(kind, &object);
+            self.changed_namespaces.insert(namespace);
         }
         self.changes.push_back(ObjectEvent {
             version: self.version,

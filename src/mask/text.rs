@@ -28,7 +28,8 @@ fn pattern(index: usize) -> Option<&'static Regex> {
     static COMPILED: [OnceLock<Option<Regex>>; PATTERNS.len()] =
         [const { OnceLock::new() }; PATTERNS.len()];
     let compile = || {
-        RegexBuilder::new(PATTERNS[index].2)
+        let (.., expression) = PATTERNS[index];
+        RegexBuilder::new(expression)
             .unicode(false)
             .build()
             .ok()

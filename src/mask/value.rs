@@ -54,13 +54,9 @@ pub(super) fn element(text: &str, start: usize, name: &str) -> Option<Range<usiz
 let rest = text
         .get(start..)?
         .trim_start();
-    let value = match rest.strip_prefix("<![CDATA[") {
-        Some(data) => data.split_once("]]>")?.0,
-        None => {
-            rest.split_at_checked(rest.find('<')?)
-                .filter(|(_, end)| end.starts_with("</"))?
-                .0
-        }
+    let (value, _) = match rest.strip_prefix("<![CDATA[") {
+        Some(data) => data.split_once("]]>")?,
+        None => rest.split_at_checked(rest.find('<')?).filter(|(_, end)| end.starts_with("</"))?,
     };
     // XML does not refer to the Secrets of Kubernetes.
     let sensitivity = match name.to_lowercase().ends_with("secret") {

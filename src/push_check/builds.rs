@@ -31,18 +31,10 @@ impl Checker {
                 .unwrap_or(namespace(app)),
             name,
         );
-        Some(
-            readable(
-                &self.ctx,
-                self.reader.as_ref(),
-                &self.inventory,
-                vec![object],
-            )
-            .await
-            .pop_first()?
-            .1["data"]
-                .take(),
-        )
+        let reader = self.reader.as_ref();
+        let mut found = readable(&self.ctx, reader, &self.inventory, vec![object]).await;
+        let (_, mut manifest) = found.pop_first()?;
+        Some(manifest["data"].take())
     }
 
     /// Turns each build that needs an option which Argo CD lacks into a failure.
@@ -128,9 +120,9 @@ pub(super) fn describe(diff: &RepoDiff, at: usize, report: &mut CheckReport) {
             &message,
         )
     };
-    let foreign = diff.foreign_source(&app.new).filter(|new| {
+    let foreign = diff.foreign_source(&app.new).filter(|(new_url, _)| {
         diff.foreign_source(&app.old)
-            .is_none_or(|old| old.0 != new.0)
+            .is_none_or(|(old_url, _)| old_url != *new_url)
     });
     match (after, app.new_failure(), foreign) {
         (

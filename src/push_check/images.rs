@@ -34,13 +34,13 @@ fn images(manifest: &Value) -> Vec<(FieldPath, &str)> {
 
 pub(super) async fn examine(syncs: &Syncs) -> Vec<ObjectResult> {
     let mut new = BTreeMap::new();
-    for it in syncs.changed() {
-        let known = images(it.before);
-        for (path, image) in images(it.after)
+    for change in syncs.changed() {
+        let known = images(change.before);
+        for (path, image) in images(change.after)
             .into_iter()
             .filter(|(_, image)| known.iter().all(|(_, old)| old != image))
         {
-            new.entry(image).or_insert((it, path));
+            new.entry(image).or_insert((change, path));
         }
     }
     let checks: Vec<_> = new

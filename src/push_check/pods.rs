@@ -43,55 +43,55 @@ impl Checker {
     /// `future` is the cluster after the change.
     pub(super) async fn pods(
         &self,
-        it: Changed<'_>,
+        change: Changed<'_>,
         syncs: &Syncs,
         future: &Inventory,
     ) -> Vec<ObjectResult> {
-        if is_custom(it.after) && !it.sync.is_live {
+        if is_custom(change.after) && !change.sync.is_live {
             return Vec::new();
         }
-let Some(after) = pod_of(it.after)
+let Some(after) = pod_of(change.after)
         else {
             return Vec::new();
         };
-        let within = namespace(it.after);
+        let within = namespace(change.after);
         let grants: Vec<&Value> = syncs
             .changed_in(within, &GRANTS)
             .map(|it| it.after)
             .collect();
-        if it.before["spec"] == it.after["spec"] && grants.is_empty() {
+        if change.before["spec"] == change.after["spec"] && grants.is_empty() {
             return Vec::new();
         }
         // A new workload is compared with a pod that asks for nothing.
-        let before = pod_of(it.before)
+        let before = pod_of(change.before)
             .unwrap_or_else(|| json!({"spec": {"serviceAccountName": service_account(&after)}}));
         let pods = BeforeAfter::new(&before, &after);
         let mut trials = pods.map(Value::clone);
         let mut results = Vec::new();
         let has_sccs = scc::apply_in(&self.inventory, within)
-            || !self.has_cluster && namespace(&it.sync.app) == "openshift-gitops";
+            || !self.has_cluster && namespace(&change.sync.app) == "openshift-gitops";
         if has_sccs {
-            results.push(self.scc(it, &mut trials, &grants, future).await);
+            results.push(self.scc(change, &mut trials, &grants, future).await);
         }
 let mut prerequisite = syncs.changed_in(within, &PREREQUISITES).map(|changed| changed.after).next();
 if has_sccs { prerequisite = prerequisite.or(grants.first().copied()); }
 let awaited = prerequisite.map(kind);
         let on_server = match awaited.or(self.lacks_namespace(within).then_some("Namespace")) {
-            Some(kind) => it.result(
+            Some(kind) => change.result(
                 CheckKind::PodDryRun,
                 Admission::Open(format!("the {kind} does not exist yet")),
             ),
             None if results.iter().any(ObjectResult::is_refusal) => return results,
-            None => self.create_pod(it, trials).await,
+            None => self.create_pod(change, trials).await,
         };
         let ranges = self.all_of(Kind::LimitRange, within, syncs).await;
         let judge = |check, objects: &Lookup<Vec<Value>>, rule: &dyn Fn(&[Value]) -> Admission| {
             match objects {
-                Lookup::Found(objects) => Some(it.result(check, rule(objects))),
+                Lookup::Found(objects) => Some(change.result(check, rule(objects))),
                 Lookup::Absent => None,
                 Lookup::NotRead(reason) => Some(ObjectResult {
                     is_gap: self.has_server(),
-                    ..it.not_checked(check, reason.to_string())
+                    ..change.not_checked(check, reason.to_string())
                 }),
             }
         };
@@ -103,7 +103,7 @@ let awaited = prerequisite.map(kind);
         if needs_own_rules {
             // An SCC fills in what Pod Security asks for, and a cluster may exempt a namespace.
             results.extend(pod_security::check(future, within, pods).map(|outcome| {
-                it.result(CheckKind::PodSecurity, outcome)
+                change.result(CheckKind::PodSecurity, outcome)
                     .certain_if(!has_sccs)
             }));
             results.extend(judge(CheckKind::LimitRanges, &ranges, &|ranges| {
@@ -115,18 +115,18 @@ let awaited = prerequisite.map(kind);
             ranges.found().unwrap_or_default(),
         );
         let room = judge(CheckKind::Quotas, &quotas, &|quotas| {
-            quota::check(quotas, &ranges, self.with_counts(it).as_ref(), pods)
+            quota::check(quotas, &ranges, self.with_counts(change).as_ref(), pods)
         });
         // Another workload of the same change may make room.
         let is_alone = syncs
             .changed()
             .chain(syncs.removed())
             .filter(|other| namespace(other.manifest()) == within && pod_of(other.before).is_some())
-            .all(|other| other.object() == it.object());
+            .all(|other| other.object() == change.object());
         results.extend(
-            room.map(|result| result.certain_if(is_alone && !kind(it.after).ends_with("Job"))),
+            room.map(|result| result.certain_if(is_alone && !kind(change.after).ends_with("Job"))),
         );
-        let starts_pods = it.after["spec"]["replicas"] != 0 && it.after["spec"]["suspend"] != true;
+        let starts_pods = change.after["spec"]["replicas"] != 0 && change.after["spec"]["suspend"] != true;
         results
             .into_iter()
             .map(|result| result.certain_if(starts_pods))

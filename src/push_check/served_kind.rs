@@ -199,10 +199,12 @@ fn after_operator(change: Changed<'_>, syncs: &Syncs) -> Option<Repair> {
     let operators = syncs
         .changed()
         .filter(|other| other.index == change.index && kind(other.after) == "Subscription");
+    let (_, own_wave) = sync_order(change.after);
     let wave = operators
-        .map(|other| sync_order(other.after).1 + 1)
+        .map(|other| sync_order(other.after))
+        .map(|(_, wave)| wave + 1)
         .max()?
-        .max(sync_order(change.after).1);
+        .max(own_wave);
     Some(
         Repair::wave(wave)
             .and(Repair::sync_options(

@@ -38,7 +38,8 @@ impl Checker {
         change: Changed<'_>,
         mut result: ObjectResult,
     ) -> ObjectResult {
-        let (message, path) = (result.message(), &result.place.1);
+        let message = result.message();
+        let (_, path) = &result.place;
         let mut parents = (1..=path.0.len()).map(|length| FieldPath(path.0[..length].to_vec()));
         let unknown = parents.find(|path| {
             path.key_names().last().is_some_and(|key| {

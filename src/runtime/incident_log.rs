@@ -62,10 +62,10 @@ pub(crate) fn of(ctx: &Ctx, inventory: &Inventory) -> IncidentLog {
         return IncidentLog::default();
     }
     let stored = read(&path(&ctx.paths.state, &inventory.identity.server));
-    stored
+    let (log, _) = stored
         .inspect_err(|err| tracing::warn!(%err, "the incidents' history cannot be read"))
-        .unwrap_or_default()
-        .0
+        .unwrap_or_default();
+        log
 }
 
 /// Returns when the user last looked at a console, or else the time a day ago.
@@ -157,7 +157,8 @@ fn read(path: &Path) -> io::Result<(IncidentLog, Vec<String>)> {
         }
     }
     log.forget_future(Time::now());
-    log.summary = read_summary(path).0.map(Into::into);
+    let (summary, _) = read_summary(path);
+    log.summary = summary.map(Into::into);
     Ok((log, others))
 }
 
@@ -231,7 +232,7 @@ fn write_log(path: &Path, log: &IncidentLog, mut lines: Vec<String>) -> io::Resu
 
 /// Leaves a summary of another version alone. One that `was_read` is of this version.
 fn write_summary(log: &Path, summary: &ClusterSummary, was_read: bool) -> io::Result<()> {
-    if !was_read && read_summary(log).1 {
+    if !was_read && matches!(read_summary(log), (_, true)) {
         return Ok(());
     }
     let stored = StoredSummary {

@@ -18,7 +18,8 @@ use super::{
 use crate::text::fit;
 
 /// Minimum screen size. A smaller screen shows only a notice.
-const MIN_SIZE: (u16, u16) = (40, 10);
+const MIN_WIDTH: u16 = 40;
+const MIN_HEIGHT: u16 = 10;
 
 /// Draws the screen, with its secrets masked. Only caches and positions that depend on the screen
 /// size are written back to `app`. Returns the proof of masking that the terminal asks for.
@@ -29,7 +30,7 @@ pub fn masked_view<'a>(app: &mut App, frame: &'a mut Frame<'_>) -> MaskedFrame<'
 
 fn draw(app: &mut App, frame: &mut Frame<'_>) {
     let area = frame.area();
-    if area.width < MIN_SIZE.0 || area.height < MIN_SIZE.1 {
+    if area.width < MIN_WIDTH || area.height < MIN_HEIGHT {
         frame.render_widget(
             Line::raw(fit("redbutton needs 40×10", usize::from(area.width))),
             Rect {

@@ -37,7 +37,8 @@ pub(super) async fn plan(
     let plan = offers.plans.into_iter().next();
     let plan = plan.ok_or_else(|| NotRecreated::Impossible(offers.obstacles.join("; ")))?;
     let tried = unattended::try_out(ctx, snapshot, rules, plan.clone()).await;
-    unattended::authorize(tried.map_err(impossible)?.1).map_err(impossible)?;
+    let (_, change) = tried.map_err(impossible)?;
+    unattended::authorize(change).map_err(impossible)?;
     Ok(plan)
 }
 

@@ -60,7 +60,7 @@ fn groups(located: &Located) -> Vec<Vec<Row<'_>>> {
     for (nth, finding) in findings.filter(|(_, finding)| finding.suppressed.is_none()) {
         let row = (finding, located.sources.get(nth).and_then(Option::as_ref));
         match groups.last_mut() {
-            Some(group) if key(group[0].0) == key(finding) => group.push(row),
+            Some(group) if matches!(group[0], (first, _) if key(first) == key(finding)) => group.push(row),
             _ => groups.push(vec![row]),
         }
     }

@@ -215,7 +215,8 @@ impl Scanner {
         let worst: Vec<_> = scan.worst(None).take(count).cloned().collect();
         let current = (worst, self.evidence.details.version());
         if current != self.planned {
-            let diagnoses = current.0.iter().map(|found| &***found);
+            let (worst, _) = &current;
+            let diagnoses = worst.iter().map(|found| &***found);
             self.needs.worst = Reads::plan(input, diagnoses.clone().take(QUICK_INCIDENTS));
             self.needs
                 .worst

@@ -58,7 +58,8 @@ pub(crate) fn generate(set: &Value, files: &[&Documents]) -> Vec<Generated> {
     let mut all = Vec::new();
     for generator in items(&spec["generators"]) {
         let mut template = spec["template"].clone();
-        override_with(&mut template, &kind_of(generator).1["template"]);
+        let (_, settings) = kind_of(generator);
+        override_with(&mut template, &settings["template"]);
         for row in rows(generator, files) {
             let manifest = row.parameters.fill(&template, |_| Value::Null);
             let is_open = |at: &&str| manifest.pointer(at).is_some_and(Value::is_null);

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 
-use super::repo_path::split;
+use super::repo_path::file_name;
 use crate::domain::json::{items, text};
 
 /// The values by their dotted names, in the forms of both of Argo CD's template languages.
@@ -39,7 +39,7 @@ impl Parameters {
     pub(super) fn add_path(&mut self, prefix: &str, directory: &str, file: Option<&str>) {
         let path = dotted(prefix, "path");
         self.set(dotted(&path, "path"), directory);
-        for (key, name) in [("basename", Some(split(directory).1)), ("filename", file)] {
+        for (key, name) in [("basename", Some(file_name(directory))), ("filename", file)] {
             let Some(name) = name else { continue };
             self.set(dotted(&path, key), name);
             self.set(format!("{path}.{key}Normalized"), &normalized(name));
@@ -132,7 +132,7 @@ fn call(function: &[&str], value: Option<String>) -> Option<Option<String>> {
     match function {
         ["lower"] => Some(value.map(|value| value.to_lowercase())),
         ["normalize"] => Some(value.as_deref().map(normalized)),
-        ["base"] => Some(value.map(|value| split(&value).1.to_owned())),
+        ["base"] => Some(value.map(|value| file_name(&value).to_owned())),
         ["default", fallback] => {
             let fallback = fallback.strip_prefix('"')?.strip_suffix('"')?;
             let value = value.filter(|value| !value.is_empty());

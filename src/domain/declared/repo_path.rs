@@ -33,6 +33,16 @@ pub(crate) fn split(path: &str) -> (&str, &str) {
     path.rsplit_once('/').unwrap_or(("", path))
 }
 
+/// Returns the directory of a path.
+pub(crate) fn parent(path: &str) -> &str {
+    path.rsplit_once('/').map_or("", |(dir, _)| dir)
+}
+
+/// Returns the last segment of a path.
+pub(crate) fn file_name(path: &str) -> &str {
+    path.rsplit_once('/').map_or(path, |(_, name)| name)
+}
+
 /// Returns the way from `dir` to a path. It ends with the path's name, also if that is `dir` itself.
 pub(crate) fn relative(dir: &str, path: &str) -> String {
     let (parent, name) = split(path);

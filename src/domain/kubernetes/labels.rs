@@ -34,7 +34,8 @@ impl Labels {
     pub fn get(&self, key: &str) -> Option<&Text> {
         let pairs = self.pairs();
         let at = pairs.binary_search_by(|(name, _)| (**name).cmp(key)).ok()?;
-        Some(&pairs[at].1)
+        let (_, value) = &pairs[at];
+        Some(value)
     }
 
     /// Whether `key` is present.

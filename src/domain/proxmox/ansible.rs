@@ -169,7 +169,7 @@ impl Guest {
             .filter(|(name, _)| name.starts_with("net") || name.starts_with("ipconfig"))
             .flat_map(|(_, options)| options.split(','))
             .filter_map(|option| option.strip_prefix("ip=").or(option.strip_prefix("ip6=")))
-            .filter_map(|address| Some(address.split_once('/')?.0));
+            .filter_map(|address| address.split_once('/').map(|(ip, _)| ip));
         let reported = self.addresses.iter().flatten().map(|address| &**address);
         reported.chain(configured)
     }

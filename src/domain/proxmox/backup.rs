@@ -153,7 +153,10 @@ impl PveTask {
         let id = guest.to_string();
         let mut lines = self.error.lines();
         match lines.find(|line| failed_guest(line) == Some(&id)) {
-            Some(line) => line.split_once(" failed - ")?.1.split(ALSO_FAILED).next(),
+            Some(line) => {
+            let (_, errors) = line.split_once(" failed - ")?;
+            errors.split(ALSO_FAILED).next()
+            }
             None => (*self.about == *id).then(|| self.failure_reason()),
         }
     }

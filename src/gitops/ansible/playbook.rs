@@ -135,7 +135,7 @@ impl Playbook {
         let mentioning = mentions
             .filter(|(identity, _)| identity.likeness(guest).is_some())
             .map(|(_, at)| (Reference::Mention, at));
-        selecting.chain(mentioning).min_by(|a, b| a.0.cmp(&b.0))
+        selecting.chain(mentioning).min_by(|(a, _), (b, _)| a.cmp(b))
     }
 }
 

@@ -60,7 +60,7 @@ fn unrecognized(host: &Host, kind: GuestKind) -> Vec<Candidate<'_>> {
             found.push((dictionary, size));
         }
     }
-    let dictionaries = found.chunk_by(|a, b| a.0 == b.0);
+    let dictionaries = found.chunk_by(|(a, _), (b, _)| a == b);
     let sizes = dictionaries.filter(|sizes| sizes.len() > 1).flatten();
     let unknown = sizes.map(|(_, size)| Candidate {
         amount: None,

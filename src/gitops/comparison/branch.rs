@@ -125,5 +125,6 @@ fn most_frequent<T: Ord>(all: Vec<T>) -> Option<T> {
     for value in all {
         *counts.entry(value).or_insert(0_usize) += 1;
     }
-    Some(counts.into_iter().max_by_key(|(_, count)| *count)?.0)
+    let (commonest, _) = counts.into_iter().max_by_key(|(_, count)| *count)?;
+    Some(commonest)
 }

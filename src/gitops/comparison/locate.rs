@@ -5,29 +5,7 @@ use super::{
     declared,
     walk::RepoDiff,
 };
-use crate::{
-    domain::{
-        BeforeAfter, ObjectRef, Side,
-        declared::{
-            manifest::{kind, namespace, object_of},
-            repo_path::is_within,
-        },
-        edit::FieldPath,
-        json::name,
-    },
-    gitops::{
-        deployed::line_in_template,
-        kustomize,
-        manifests::{is_manifest_file, place_of},
-        repository::draft::parent,
-        source::{
-            application::AppSource,
-            rendering::BuildOption,
-            target::without_hash,
-            traced::{Traced, read_objects},
-        },
-    },
-};
+use crate::{domain::{BeforeAfter, ObjectRef, Side, declared::{manifest::{kind, namespace, object_of}, repo_path::is_within}, edit::FieldPath, json::name, repo_path::parent}, gitops::{deployed::line_in_template, kustomize, manifests::{is_manifest_file, place_of}, source::{application::AppSource, rendering::BuildOption, target::without_hash, traced::{Traced, read_objects}}}};
 use serde_json::Value;
 use std::collections::BTreeSet;
 

@@ -10,29 +10,7 @@ use super::{
     overrides, revisions, sets,
     tree::Tree,
 };
-use crate::{
-    domain::{
-        declared::{
-            manifest::{destination_namespace, is_custom, kind, namespace, object_of},
-            repo_path::{is_within, join},
-        },
-        edit::FieldPath,
-        fate::{ObjectOptions, Role},
-        json::{items, name, text},
-    },
-    gitops::{
-        error::SourceError,
-        kustomize::Inputs,
-        origin::{self, Origin},
-        outline::unlisted,
-        repository::{checkouts::Checkouts, draft::file_name},
-        source::{
-            application::AppSource,
-            defects::{Defect, defect_in, syntax_error_in},
-            rendering::Build,
-        },
-    },
-};
+use crate::{domain::{declared::{manifest::{destination_namespace, is_custom, kind, namespace, object_of}, repo_path::{is_within, join}}, edit::FieldPath, fate::{ObjectOptions, Role}, json::{items, name, text}, repo_path::file_name}, gitops::{error::SourceError, kustomize::Inputs, origin::{self, Origin}, outline::unlisted, repository::checkouts::Checkouts, source::{application::AppSource, defects::{Defect, defect_in, syntax_error_in}, rendering::Build}}};
 
 pub(super) struct TreeRenderer<'a> {
     pub tree: &'a Tree,
@@ -182,7 +160,8 @@ impl TreeRenderer<'_> {
             let origin = origin::open(checkouts, app, source)?;
             return origin.source.build(&origin.draft);
         }
-        let draft = checkouts.draft(checkouts.choose(source, &[])?.0, app);
+        let (checkout, _) = checkouts.choose(source, &[])?;
+        let draft = checkouts.draft(checkout, app);
         if !draft.is_dir(&draft.resolve("", source.path())?) {
             let message = format!("its path {} does not exist", source.path());
             return Err(SourceError::Defect(Defect {
@@ -332,7 +311,7 @@ fn line_number(text: &str) -> Option<usize> {
     };
     text.strip_prefix(':')
         .and_then(number)
-        .or_else(|| number(text.split_once("line ")?.1))
+        .or_else(|| text.split_once("line ").and_then(|(_, rest)| number(rest)))
 }
 
 /// Returns the files that a source gives to Helm. For a pattern or a variable, it is their directory.
@@ -346,7 +325,7 @@ fn values_files(source: &AppSource, dir: Option<&str>) -> Vec<String> {
         .chain(parameters)
         .filter_map(|path| {
             let path = match text(path).strip_prefix('$') {
-                Some(borrowed) => join("", borrowed.split_once('/')?.1),
+                Some(borrowed) => borrowed.split_once('/').and_then(|(_, path)| join("", path)),
                 None if text(path).starts_with('/') => dir.and(join("", text(path))),
                 None => join(dir?, text(path)),
             }?;

@@ -7,23 +7,7 @@ use super::{
     branch::Branch,
     tree::Tree,
 };
-use crate::{
-    domain::{
-        declared::{
-            Documents,
-            application_set::{Generated, generate, git_generators, parameter_files},
-            manifest::namespace,
-        },
-        edit::FieldPath,
-        fate::APP_FINALIZER,
-        json::{name, text},
-    },
-    gitops::{
-        repository::draft::parent,
-        source::{application::AppSource, rendering::Build},
-    },
-    yaml,
-};
+use crate::{domain::{declared::{Documents, application_set::{Generated, generate, git_generators, parameter_files}, manifest::namespace}, edit::FieldPath, fate::APP_FINALIZER, json::{name, text}, repo_path::parent}, gitops::source::{application::AppSource, rendering::Build}, yaml};
 use serde_json::{Value, json};
 
 /// Whether a generated Application has the paths of its sources in place of its name.
@@ -36,7 +20,7 @@ pub(super) fn generated(set: &Value, tree: &Tree) -> Vec<Value> {
     let mut files = listed_files(tree);
     let parsed: Vec<_> = parameter_files(set, &files)
         .into_iter()
-        .map(|file| (file.to_owned(), yaml::documents(&tree.read(file)).0))
+        .map(|file| (file.to_owned(), yaml::readable_documents(&tree.read(file))))
         .collect();
     files.extend(parsed);
     let mut all: Vec<Value> = Vec::new();

@@ -217,7 +217,7 @@ impl Tree {
         let found = listing.split_terminator('\0');
         Some(
             found
-                .filter_map(|entry| Some(entry.split_once(':')?.1.into()))
+                .filter_map(|entry| entry.split_once(':').map(|(_, path)| path.into()))
                 .collect(),
         )
     }

@@ -13,19 +13,7 @@ use super::{
     tree::Tree,
     walk::RepoDiff,
 };
-use crate::{
-    domain::{
-        BeforeAfter, ObjectRef, Side,
-        declared::manifest::{kind, object_of},
-        json::name,
-    },
-    gitops::{
-        kustomize::{self, Inputs},
-        manifests::is_manifest_file,
-        repository::draft::{child, file_name, parent},
-        source::{application::AppSource, defects::Defect, traced::read_objects},
-    },
-};
+use crate::{domain::{BeforeAfter, ObjectRef, Side, declared::manifest::{kind, object_of}, json::name, repo_path::{file_name, parent}}, gitops::{kustomize::{self, Inputs}, manifests::is_manifest_file, repository::draft::child, source::{application::AppSource, defects::Defect, traced::read_objects}}};
 
 /// Returns the kustomizations that read a changed file, each with whether another includes it.
 pub(super) fn kustomizations_reading(tree: &Tree, changed: &[String]) -> BTreeMap<String, bool> {

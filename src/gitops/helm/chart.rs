@@ -2,25 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::{
-    domain::{
-        edit::FieldPath,
-        json::{items, name, text},
-    },
-    gitops::{
-        charts::{CacheMode, Remote},
-        error::SourceError,
-        repository::{
-            checkout::Checkout,
-            checkouts::Checkouts,
-            draft::{Draft, file_name},
-        },
-        source::{
-            application::{AppSource, Plugin},
-            place::Place,
-        },
-    },
-};
+use crate::{domain::{edit::FieldPath, json::{items, name, text}, repo_path::file_name}, gitops::{charts::{CacheMode, Remote}, error::SourceError, repository::{checkout::Checkout, checkouts::Checkouts, draft::Draft}, source::{application::{AppSource, Plugin}, place::Place}}};
 
 /// The declaration that a chart is rendered.
 pub(super) enum ReleaseDeclaration {
@@ -144,13 +126,13 @@ impl Chart {
         home: Draft,
         source: &AppSource,
     ) -> Result<Opened, SourceError> {
-        let may_be_missing = self.option(&home, "ignoreMissingValueFiles")?.1 == true;
+        let may_be_missing = self.option_value(&home, "ignoreMissingValueFiles")? == true;
         if may_be_missing && let Some(remote) = self.remote.as_ref() {
             // Only the chart can tell which of its files exist. Rendering reports a failure.
             home.helm.require(remote).ok();
         }
         let mut found = Vec::new();
-        for path in items(&self.option(&home, "valueFiles")?.1) {
+        for path in items(&self.option_value(&home, "valueFiles")?) {
             let (file, draft, source) = self.resolve(checkouts, &home, source, text(path))?;
             if !may_be_missing || draft.is_file(&file) {
                 found.push((file, draft, source));
@@ -165,7 +147,7 @@ impl Chart {
         let only_cache = edited_source.chart().is_some();
         let other =
             |draft: Draft| (only_cache || draft.checkout != edited.checkout).then_some(draft);
-        for parameter in items(&self.option(&home, "fileParameters")?.1) {
+        for parameter in items(&self.option_value(&home, "fileParameters")?) {
             let path = text(&parameter["path"]);
             let (file, draft, _) = self.resolve(checkouts, &home, source, path)?;
             let (key, checkout) = (text(&parameter["name"]).into(), other(draft));
@@ -213,6 +195,10 @@ impl Chart {
         let (checkout, _) = checkouts.choose(source, &sources)?;
         let draft = checkouts.draft(checkout, &home.application);
         Ok((draft.resolve("", path)?, draft, source.clone()))
+    }
+
+    pub(super) fn option_value(&self, draft: &Draft, key: &str) -> Result<Value, SourceError> {
+    self.option(draft, key).map(|(_, value)| value)
     }
 
     /// Returns the place and the value of a Helm option. As in Argo CD, `.argocd-source` files in

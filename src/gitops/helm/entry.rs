@@ -6,15 +6,7 @@ use super::{
     chart::{Chart, ReleaseDeclaration, ValuesFile, kustomization},
     values::scalar_text,
 };
-use crate::{
-    domain::json::{items, text},
-    gitops::{
-        charts::Remote,
-        error::SourceError,
-        repository::draft::{Draft, child, parent},
-        source::place::Place,
-    },
-};
+use crate::{domain::{json::{items, text}, repo_path::parent}, gitops::{charts::Remote, error::SourceError, repository::draft::{Draft, child}, source::place::Place}};
 
 impl Chart {
     /// Opens the chart of an entry. As in kustomize, a copy in the chart home comes first.

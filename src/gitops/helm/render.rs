@@ -5,18 +5,7 @@ use std::{fs, path::Path, process::Command};
 use serde_json::Value;
 
 use super::chart::{Chart, ReleaseDeclaration};
-use crate::{
-    domain::{
-        CompactSort,
-        json::{items, name, text},
-    },
-    gitops::{
-        charts::{LastRun, Output},
-        error::SourceError,
-        repository::draft::{Draft, child, parent},
-        source::{rendering::Rendering, target::kind, tool},
-    },
-};
+use crate::{domain::{CompactSort, json::{items, name, text}, repo_path::parent}, gitops::{charts::{LastRun, Output}, error::SourceError, repository::draft::{Draft, child}, source::{rendering::Rendering, target::kind, tool}}};
 
 pub(super) const TOOL: &str = "helm template";
 
@@ -184,14 +173,14 @@ impl Chart {
             ("skipTests", "--skip-tests"),
             ("skipHooks", "--no-hooks"),
         ] {
-            if self.option(draft, key)?.1 == true {
+            if self.option_value(draft, key)? == true {
                 arguments.push(flag.into());
             }
         }
         // Argo CD includes the files of `crds/` by default, and kustomize only on request.
         let has_crds = match self.release {
-            ReleaseDeclaration::Source(..) => self.option(draft, "skipCrds")?.1 != true,
-            ReleaseDeclaration::Entry(..) => self.option(draft, "includeCRDs")?.1 == true,
+            ReleaseDeclaration::Source(..) => self.option_value(draft, "skipCrds")? != true,
+            ReleaseDeclaration::Entry(..) => self.option_value(draft, "includeCRDs")? == true,
         };
         arguments.extend(has_crds.then(|| "--include-crds".to_owned()));
         Ok(arguments)
@@ -215,7 +204,7 @@ impl Chart {
             write(root, &file, contents)?;
             arguments.push(flag + &file);
         }
-        for parameter in items(&self.option(draft, "parameters")?.1) {
+        for parameter in items(&self.option_value(draft, "parameters")?) {
             let is_string = parameter["forceString"] == true;
             let flag = if is_string { "set-string" } else { "set" };
             let mut value = self.substitute(draft, text(&parameter["value"]));

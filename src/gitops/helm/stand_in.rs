@@ -58,7 +58,7 @@ impl Chart {
         let manifest = Value::Object(manifest);
 
         let mut names = vec![self.name().to_owned()];
-        names.extend(scalar_text(&self.option(draft, "releaseName").ok()?.1));
+        names.extend(scalar_text(&self.option_value(draft, "releaseName").ok()?));
         names.extend(self.dependency_keys(draft).into_iter().map(|(_, key)| key));
         Some(StandIn {
             release: self.release_place(),

@@ -73,7 +73,7 @@ impl Chart {
         let files = self.own_files().map(|file| Layer::of_file(draft, file));
         let mut layers = files.collect::<Result<Vec<_>, _>>()?;
         if let Some((root, text)) = self.inline_values(draft)? {
-            let values = yaml::documents(&text).0.pop().unwrap_or_default();
+            let values = yaml::readable_documents(&text).pop().unwrap_or_default();
             let below = self.files[..self.inline_position].iter();
             let position = below.filter(|file| file.checkout.is_none()).count();
             layers.insert(position, Layer { root, values });
@@ -89,7 +89,7 @@ impl Chart {
                 merge(&mut values, layer.values);
             }
         }
-        for parameter in items(&self.option(draft, "parameters")?.1) {
+        for parameter in items(&self.option_value(draft, "parameters")?) {
             let path = parameter_path(text(&parameter["name"]));
             let op = EditOp::Set(parameter["value"].clone());
             // A parameter can name an item of a list that only the chart has.

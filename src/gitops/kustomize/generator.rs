@@ -3,21 +3,7 @@
 use serde_json::{Value, json};
 
 use super::file::Kustomization;
-use crate::{
-    domain::{
-        edit::{EditOp, FieldPath},
-        json::{items, text},
-    },
-    gitops::{
-        error::SourceError,
-        repository::draft::{Draft, file_name},
-        source::{
-            place::Place,
-            target::kind,
-            traced::{Holder, LayerEffect, Traced},
-        },
-    },
-};
+use crate::{domain::{edit::{EditOp, FieldPath}, json::{items, text}, repo_path::file_name}, gitops::{error::SourceError, repository::draft::Draft, source::{place::Place, target::kind, traced::{Holder, LayerEffect, Traced}}}};
 
 /// The reason why a field of a generated object cannot be edited.
 const GENERATED: &str = "a generator makes this object";
@@ -184,7 +170,8 @@ fn write_line(
             return Some(line.to_owned());
         }
         let end = &line[line.trim_end_matches(['\r', '\n']).len()..];
-        Some(format!("{}={}{end}", line.split_once('=')?.0, value?))
+        let (name, _) = line.split_once('=')?;
+        Some(format!("{name}={}{end}", value?))
     });
     draft.store(file, edited.collect())
 }

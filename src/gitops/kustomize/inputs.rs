@@ -5,20 +5,7 @@ use std::collections::BTreeSet;
 use serde_json::Value;
 
 use super::file::{Kustomization, is_component, is_file, is_remote};
-use crate::{
-    domain::{
-        edit::FieldPath,
-        join_truncated,
-        json::{items, text},
-        redacted,
-    },
-    gitops::{
-        error::SourceError,
-        helm::Chart,
-        repository::draft::{Draft, parent},
-        source::{defects::Defect, place::Place, rendering::BuildOption},
-    },
-};
+use crate::{domain::{edit::FieldPath, join_truncated, json::{items, text}, redacted, repo_path::parent}, gitops::{error::SourceError, helm::Chart, repository::draft::Draft, source::{defects::Defect, place::Place, rendering::BuildOption}}};
 
 /// Fields whose entries are plugin configurations, inline or in files.
 const PLUGINS: [&str; 3] = ["generators", "transformers", "validators"];

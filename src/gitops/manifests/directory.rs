@@ -100,7 +100,7 @@ pub(super) fn build(draft: &Draft, files: &[String]) -> Result<Build, SourceErro
             None => {
                 // This reports a syntax error.
                 draft.documents(file)?;
-                let documents = yaml::manifests(contents.trim_start_matches('\u{feff}')).0;
+                let (documents, _) = yaml::manifests(contents.trim_start_matches('\u{feff}'));
                 build.objects.extend(
                     documents
                         .into_iter()
@@ -121,8 +121,7 @@ fn fatal_defect(file: &str, contents: &str) -> Option<&'static str> {
         );
     }
     let is_kustomization = contents.contains(KUSTOMIZE_GROUP)
-        && yaml::documents(contents)
-            .0
+        && yaml::readable_documents(contents)
             .iter()
             .any(|document| group(document) == KUSTOMIZE_GROUP);
     is_kustomization.then_some("Argo CD reads the source as a plain directory, and so applies this kustomization as an object")

@@ -38,7 +38,8 @@ pub(in crate::gitops) fn place(objects: &[Traced], object: &Traced, path: &Field
     if path.0.is_empty() {
         return object.manifest.clone();
     }
-    match find(objects, object, &object.layers, path).0 {
+    let (winner, _) = find(objects, object, &object.layers, path);
+    match winner {
         Winner::Operation(place) => place.key("value"),
         Winner::Chart(place)
         | Winner::Value(place)

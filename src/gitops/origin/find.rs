@@ -5,27 +5,7 @@ use std::collections::BTreeSet;
 use serde_json::Value;
 
 use super::open::{Origin, open};
-use crate::{
-    domain::{
-        CompactSort,
-        json::{items, name, text},
-    },
-    gitops::{
-        error::SourceError,
-        kustomize::{self, Inputs},
-        manifests::{Manifests, is_manifest_file},
-        repository::{
-            checkouts::Checkouts,
-            draft::{Draft, parent},
-            git::GitError,
-        },
-        source::{
-            application::AppSource,
-            target::{Identity, Target, namespace},
-            traced::{Traced, read_objects},
-        },
-    },
-};
+use crate::{domain::{CompactSort, json::{items, name, text}, repo_path::parent}, gitops::{error::SourceError, kustomize::{self, Inputs}, manifests::{Manifests, is_manifest_file}, repository::{checkouts::Checkouts, draft::Draft, git::GitError}, source::{application::AppSource, target::{Identity, Target, namespace}, traced::{Traced, read_objects}}}};
 
 impl Origin {
     pub(in crate::gitops) fn find(

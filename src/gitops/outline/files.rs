@@ -8,21 +8,7 @@ use std::{
 
 use serde_json::Value;
 
-use crate::{
-    domain::{Documents, application_set::parameter_files, repo_path::inside},
-    gitops::{
-        cache::without_schemas,
-        kustomize::is_file as is_kustomization,
-        repository::{
-            checkout::Checkout,
-            draft::{child, file_name, parent},
-            git,
-            version::FileKind,
-        },
-        source::target::kind,
-    },
-    yaml,
-};
+use crate::{domain::{Documents, application_set::parameter_files, repo_path::{inside, file_name, parent}}, gitops::{cache::without_schemas, kustomize::is_file as is_kustomization, repository::{checkout::Checkout, draft::child, git, version::FileKind}, source::target::kind}, yaml};
 
 /// The most entries that are searched outside a checkout, where the directory may be a home.
 const MAX_ENTRIES: usize = 20_000;
@@ -110,7 +96,7 @@ fn read_parameters(checkout: &Checkout, files: &mut Files) {
             && !files.unread.contains(&path)
             && let Some(text) = contents(checkout, &path, &mut files.unread)
         {
-            files.documents.insert(path, yaml::documents(&text).0);
+            files.documents.insert(path, yaml::readable_documents(&text));
         }
     }
 }

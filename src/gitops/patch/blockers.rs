@@ -7,25 +7,7 @@ use super::{
     compare::{covers, is_empty, last_key},
     secret_lines::secret_lines,
 };
-use crate::{
-    domain::{
-        edit::{EditOp, FieldEdit, FieldPath},
-        json::text,
-    },
-    gitops::{
-        repository::{
-            checkout::Checkout,
-            checkouts::Checkouts,
-            draft::{parent, prefix},
-            git::{self, GitError},
-        },
-        source::{
-            application::AppSource,
-            target::{Target, without_hash},
-        },
-    },
-    text::git_url::same_repository,
-};
+use crate::{domain::{edit::{EditOp, FieldEdit, FieldPath}, json::text, repo_path::parent}, gitops::{repository::{checkout::Checkout, checkouts::Checkouts, draft::prefix, git::{self, GitError}}, source::{application::AppSource, target::{Target, without_hash}}}, text::git_url::same_repository};
 
 /// Reports files that have uncommitted changes, or that a commit in this checkout cannot hold.
 pub(in crate::gitops) fn of_files(
@@ -65,10 +47,11 @@ pub(super) fn of_repository(checkouts: &Checkouts, target: &Target<'_>) -> Optio
     if is_declared || remotes.iter().any(|(_, url)| is_followed(url)) {
         return None;
     }
+    let (_, remote) = remotes.first()?;
     Some(format!(
         "{} is the wrong checkout: it is a clone of {}, but the Application follows {}; if it is a mirror, name it in a [[repository]] table of the configuration",
         checkout.root().display(),
-        remotes.first()?.1,
+        remote,
         followed.join(" and ")
     ))
 }

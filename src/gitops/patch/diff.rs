@@ -5,7 +5,7 @@ use std::ops::Range;
 use similar::{Algorithm, ChangeTag, DiffOp, DiffTag, capture_diff_slices};
 
 use super::{FileChange, Location, Patch, secret_lines::secret_lines_among};
-use crate::gitops::error::SourceError;
+use crate::{domain::BeforeAfter, gitops::error::SourceError};
 
 /// Unchanged lines shown on each side of a change.
 const CONTEXT: usize = 3;
@@ -15,7 +15,7 @@ struct Line<'a> {
     /// With its line end, if it has one.
     text: &'a str,
     /// How many lines of the old and of the new file come before it.
-    offsets: (usize, usize),
+    offsets: BeforeAfter<usize>,
     is_secret: bool,
 }
 
@@ -58,7 +58,7 @@ pub(crate) fn inspect(change: &FileChange) -> Result<Option<String>, SourceError
     if let Some(line) = changed.find(|line| line.is_secret) {
         return Err(SourceError::SecretInDiff {
             file: change.file.clone(),
-            line: line.offsets.0 + 1,
+            line: line.offsets.before + 1,
         });
     }
     let is_cut =
@@ -101,7 +101,7 @@ fn lines(change: &FileChange) -> Vec<Line<'_>> {
     };
     let old_secrets = secrets(&old, DiffOp::old_range);
     let new_secrets = secrets(&new, DiffOp::new_range);
-    let mut offsets = (0, 0);
+    let mut offsets = BeforeAfter::new(0_usize, 0);
     let mut lines = Vec::new();
     for op in &ops {
         for line in op.iter_changes(&old, &new) {
@@ -111,12 +111,10 @@ fn lines(change: &FileChange) -> Vec<Line<'_>> {
                 tag,
                 text: line.value(),
                 offsets,
-                is_secret: (in_old && old_secrets[offsets.0]) || (in_new && new_secrets[offsets.1]),
+                is_secret: (in_old && old_secrets[offsets.before]) || (in_new && new_secrets[offsets.after]),
             });
-            offsets = (
-                offsets.0 + usize::from(in_old),
-                offsets.1 + usize::from(in_new),
-            );
+            offsets.before += usize::from(in_old);
+            offsets.after += usize::from(in_new);
         }
     }
     lines
@@ -163,8 +161,8 @@ pub(crate) fn diff_of(change: &FileChange) -> String {
             let count = hunk.iter().filter(|line| line.tag != absent).count();
             format!("{},{count}", offset + usize::from(count > 0))
         };
-        let (old, new) = hunk[0].offsets;
-        let (old, new) = (span(old, ChangeTag::Insert), span(new, ChangeTag::Delete));
+        let old = span(hunk[0].offsets.before, ChangeTag::Insert);
+        let new = span(hunk[0].offsets.after, ChangeTag::Delete);
         out += &format!("@@ -{old} +{new} @@\n");
         for line in hunk {
             out += &format!("{}{}", line.tag, line.text);

@@ -130,7 +130,7 @@ impl Checkout {
         let effective = git::run(&self.root, &["remote", "-v"])?;
         let effective = effective.lines().filter_map(|line| {
             let (name, rest) = line.split_once('\t')?;
-            Some((name, rest.split_once(" (fetch)")?.0))
+            rest.split_once(" (fetch)").map(|(url, _)| (name, url))
         });
         let mut remotes = Vec::new();
         for (name, url) in configured.chain(effective) {

@@ -363,14 +363,6 @@ pub(in crate::gitops) fn child(dir: &str, name: &str) -> String {
     }
 }
 
-pub(in crate::gitops) fn parent(path: &str) -> &str {
-    path.rsplit_once('/').map_or("", |(dir, _)| dir)
-}
-
-pub(in crate::gitops) fn file_name(path: &str) -> &str {
-    path.rsplit_once('/').map_or(path, |(_, name)| name)
-}
-
 /// Returns the first `length` steps of a path.
 pub(in crate::gitops) fn prefix(path: &FieldPath, length: usize) -> FieldPath {
     FieldPath(path.0[..length].to_vec())

@@ -30,7 +30,8 @@ pub(crate) fn mistyped_in(file: &str, text: &str) -> Option<Defect> {
 
 /// Returns the syntax error of any YAML file, such as one with values for a chart.
 pub(in crate::gitops) fn syntax_error_in(file: &str, text: &str) -> Option<Defect> {
-    let err = yaml::documents(text.trim_start_matches('\u{feff}')).1?;
+    let (_, err) = yaml::documents(text.trim_start_matches('\u{feff}'));
+    let err = err?;
     let line = err
         .location()
         .and_then(|place| usize::try_from(place.line()).ok());

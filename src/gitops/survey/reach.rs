@@ -68,7 +68,7 @@ impl Survey {
         };
         let mut files = Documents::clone(&self.files);
         for change in &draft.changes {
-            files.insert(change.file.clone(), yaml::documents(&change.after).0);
+            files.insert(change.file.clone(), yaml::readable_documents(&change.after));
         }
         let files = Arc::new(files);
         let objects = place(&files, "");

@@ -152,7 +152,7 @@ fn nfs_export(
     let volume = claim.and_then(|claim| inventory.volumes.find("", &claim.volume));
     let export = volume.and_then(|volume| volume.backend.nfs());
     let library = (profile.media.server.as_str(), profile.media.path.as_str());
-    let (server, path) = export.or((!library.0.is_empty()).then_some(library))?;
+    let (server, path) = export.or((!profile.media.server.is_empty()).then_some(library))?;
     Some((server.to_owned(), path.to_owned()))
 }
 
@@ -164,7 +164,7 @@ pub(crate) fn domain(inventory: &Inventory, profile: &Profile) -> Option<String>
             .ingresses
             .iter()
             .flat_map(|ingress| &ingress.rules);
-        hosts.find_map(|rule| Some(rule.host.split_once('.')?.1.to_owned()))
+        hosts.find_map(|rule| rule.host.split_once('.').map(|(_, domain)| domain.to_owned()))
     })
 }
 

@@ -36,7 +36,8 @@ pub(crate) fn boot_refusal(inventory: &Inventory, vm: &Vm) -> Option<String> {
 
 /// The pod that KubeVirt would create, with no constraint that is not certain.
 fn estimated_pod(inventory: &Inventory, vm: &Vm) -> Option<Pod> {
-    let (vcpus, guest) = if vm.instance_type.0.is_empty() {
+    let (instancetype, _) = &vm.instance_type;
+    let (vcpus, guest) = if instancetype.is_empty() {
         (vm.spec.vcpus(), vm.spec.memory)
     } else {
         let size = inventory.vm_size(vm)?;

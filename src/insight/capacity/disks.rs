@@ -48,15 +48,16 @@ impl<'a> Disks<'a> {
         if self.left.borrow().is_empty() {
             return None;
         }
-        let available = self.serving(node).map(|index| self.left.borrow()[index].1);
+        let left = self.serving(node).map(|index| self.left.borrow()[index]);
+        let available = left.map(|(_, available)| available);
         (available.unwrap_or_default() < self.size).then(|| Refusal::Storage(self.class.into()))
     }
 
     /// Reserves the capacity for one volume.
     pub(super) fn take(&self, node: &Node) {
         if let Some(index) = self.serving(node) {
-            let mut left = self.left.borrow_mut();
-            left[index].1 = left[index].1 - self.size;
+            let (_, available) = &mut self.left.borrow_mut()[index];
+            *available = *available - self.size;
         }
     }
 }

@@ -49,6 +49,21 @@ impl Share {
     }
 }
 
+/// The current and the maximum number of pods.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct PodCount {
+/// The pods that are counted against the maximum.
+pub current: usize,
+/// The allocatable number of pods.
+pub max: i64,
+}
+
+impl std::fmt::Display for PodCount {
+fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+write!(f, "{}/{}", self.current, self.max)
+}
+}
+
 /// The capacity and allocation of one node.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct NodeCapacity {
@@ -67,7 +82,7 @@ pub struct NodeCapacity {
     /// Memory in bytes.
     pub memory: Share,
     /// The current and the maximum number of pods.
-    pub pods: (usize, i64),
+    pub pods: PodCount,
     /// Number of pods without a memory limit.
     pub unbounded: usize,
     /// The worse of the CPU and memory levels.
@@ -84,7 +99,7 @@ pub struct Cluster {
     /// The number of ready nodes and the total number of nodes.
     pub ready: (usize, usize),
     /// The current and the maximum number of pods.
-    pub pods: (usize, i64),
+    pub pods: PodCount,
     /// The worse of the CPU and memory levels.
     pub level: Level,
 }
@@ -142,11 +157,11 @@ pub fn blade(inventory: &Inventory, profile: &Profile, node: &Node) -> NodeCapac
             used: usage.map(|usage| usage.memory),
             ..Share::default()
         },
-        pods: (0, node.allocatable.of("pods").value()),
+        pods: PodCount { current: 0, max: node.allocatable.of("pods").value() },
         ..NodeCapacity::default()
     };
     if let Some(totals) = inventory.requests_on(name) {
-        capacity.pods.0 = totals.pods;
+        capacity.pods.current = totals.pods;
         capacity.unbounded = totals.unbounded;
         capacity.cpu.requested = totals.cpu;
         capacity.cpu.limited = totals.cpu_limit;
@@ -196,7 +211,7 @@ impl NodeCapacity {
         changed.cpu.limited += each.cpu_limit.times(times);
         changed.memory.requested += each.memory.times(times);
         changed.memory.limited += each.memory_limit.times(times);
-        changed.pods.0 = changed.pods.0.saturating_add_signed(count);
+        changed.pods.current = changed.pods.current.saturating_add_signed(count);
         if each.unbounded > 0 {
             changed.unbounded = changed.unbounded.saturating_add_signed(count);
         }
@@ -220,16 +235,16 @@ pub fn cluster(inventory: &Inventory, profile: &Profile, nodes: &[NodeCapacity])
         ..Cluster::default()
     };
     for node in nodes {
-        let (mut cpu, mut memory, mut pods) = (node.cpu, node.memory, node.pods.1);
+        let (mut cpu, mut memory, mut pods) = (node.cpu, node.memory, node.pods.max);
         if node.unavailable_reason(inventory).is_some() {
             cpu.allocatable = cpu.requested;
             memory.allocatable = memory.requested;
-            pods = i64::try_from(node.pods.0).unwrap_or(pods);
+            pods = i64::try_from(node.pods.current).unwrap_or(pods);
         }
         sum.cpu.add(&cpu);
         sum.memory.add(&memory);
-        sum.pods.0 += node.pods.0;
-        sum.pods.1 += pods;
+        sum.pods.current += node.pods.current;
+        sum.pods.max += pods;
     }
     let limits = &profile.thresholds;
     let bounds = (limits.cluster_warning, limits.cluster_critical);

@@ -29,7 +29,8 @@ const MAX_SAMPLED_VMS: usize = 50;
 #[must_use]
 pub fn what_if(inventory: &Inventory, profile: &Profile, request: &WorkloadRequest) -> Answer {
     let pod = replica_pod(inventory, request);
-    simulate(&Snapshot::new(inventory), profile, request, &pod).0
+    let (answer, _) = simulate(&Snapshot::new(inventory), profile, request, &pod);
+    answer
 }
 
 /// Like [`what_if`], but also simulates the loss of each node afterwards, which takes longer on

@@ -150,7 +150,8 @@ pub(crate) fn conclusion_of(
     subject: &ObjectRef,
     memo: &Arc<Memo>,
 ) -> Option<Conclusion> {
-    diagnose_sharing(case, subject, memo, Keep::All, Description::Full).0
+    let (conclusion, _) = diagnose_sharing(case, subject, memo, Keep::All, Description::Full);
+    conclusion
 }
 
 /// Diagnoses one object with the caches of other diagnoses of the same inventory. Also returns the

@@ -98,7 +98,8 @@ impl Draft {
 
     /// Returns the piece in its largest size.
     pub(super) fn largest(&self) -> Piece {
-        self.cut(ALLOWANCES[ALLOWANCES.len() - 1]).0
+        let (piece, _) = self.cut(ALLOWANCES[ALLOWANCES.len() - 1]);
+        piece
     }
 
     /// Returns the piece with the best lines that fit, and the number of the other lines.

@@ -213,12 +213,12 @@ impl<'a> LossCheck<'a> {
                 .count()
         };
         let is_lost = |lost: &&(Feature, String)| {
-            let feature = lost.0;
+            let (feature, ref name) = **lost;
             let is_exchanged = exchangeable.contains(*lost)
                 && count(&remaining, &exchangeable, feature)
                     >= count(&exchangeable, &remaining, feature);
             let is_above = |(other, path): &(Feature, String)| {
-                *other == feature && Path::new(&lost.1).starts_with(path)
+                *other == feature && Path::new(name).starts_with(path)
             };
             let is_still_mounted = feature == Feature::Mount && remaining.iter().any(is_above);
             // A setting that came with the failure has never worked.
@@ -226,7 +226,7 @@ impl<'a> LossCheck<'a> {
                 Feature::Variable => {
                     self.has_only_failed(&object, &FieldPath::of(&["spec", "template"]))
                 }
-                Feature::Key => self.has_only_failed(&object, &FieldPath::of(&["data", &lost.1])),
+                Feature::Key => self.has_only_failed(&object, &FieldPath::of(&["data", name])),
                 _ => false,
             };
             !is_exchanged && !is_still_mounted && !has_never_run

@@ -16,7 +16,8 @@ use crate::{
 pub(super) fn repairs(defects: &[SyncDefect]) -> impl Iterator<Item = (&ObjectRef, &Repair)> {
     let all = defects
         .iter()
-        .filter_map(|defect| Some((&defect.field.as_ref()?.0, defect.repair.as_ref()?)));
+        .filter_map(|defect| defect.field.as_ref().zip(defect.repair.as_ref()))
+        .map(|((object, _), repair)| (object, repair));
     distinct_by(
         all.filter(|(_, repair)| !repair.is_of_app),
         |(object, _)| *object,

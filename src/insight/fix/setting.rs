@@ -116,7 +116,10 @@ fn split(code: &str) -> Option<(&str, &str, &str)> {
     }
     let rest = rest.trim_start_matches(BLANKS);
     Some(match rest.chars().next() {
-        Some(quote) if QUOTES.contains(&quote) => (key, &rest[1..], rest[1..].split_once(quote)?.0),
+        Some(quote) if QUOTES.contains(&quote) => {
+        let (value, _) = rest[1..].split_once(quote)?;
+        (key, &rest[1..], value)
+        }
         _ => {
             let value = rest.split(" #").next()?.trim_end();
             (key, rest, value.trim_end_matches([';', ',']))

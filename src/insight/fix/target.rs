@@ -52,7 +52,8 @@ fn parent_workload(inventory: &Inventory, object: &ObjectRef) -> Option<ObjectRe
             "Job" => "CronJob",
             _ => return None,
         };
-        let parent = sibling(kind, object.key.name.rsplit_once('-')?.0);
+        let (name, _) = object.key.name.rsplit_once('-')?;
+        let parent = sibling(kind, name);
         return inventory.object(&parent).map(|_| parent);
     };
     let meta = found.meta();

@@ -90,7 +90,8 @@ impl Graph<'_> {
             } else if let DetailKey::Secret(key) = &used {
                 let data = self.inventory.secret_data(key).found().into_iter();
                 let values = data.flat_map(|data| data.values.values().flatten());
-                texts.extend(values.filter_map(|value| Some(&value.address.as_ref()?.0)));
+                let addresses = values.filter_map(|value| value.address.as_ref());
+                texts.extend(addresses.map(|(host, _)| host));
             }
         }
         let services = |text: &Text| self.services_in(namespace, text.as_bytes());

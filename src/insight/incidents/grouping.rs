@@ -354,7 +354,8 @@ fn causes_first(sorted: Vec<(Incident, Vec<ObjectRef>)>) -> Vec<Incident> {
     let mut places: Vec<_> = (0..sorted.len()).map(|at| (at, true)).collect();
     for (at, (effect, suspects)) in sorted.iter().enumerate() {
         for &other in suspects.iter().filter_map(|root| position.get(root)) {
-            if rank(&sorted[other].0) > rank(effect) {
+            let (suspect, _) = &sorted[other];
+            if rank(suspect) > rank(effect) {
                 places[other] = places[other].min((at, false));
             }
         }

@@ -19,7 +19,8 @@ pub(crate) fn is_recent_argocd(inventory: &Inventory) -> Option<bool> {
 }
 
 fn version(image: &str) -> Option<(u32, u32)> {
-    let mut numbers = image.split_once("/argocd:v")?.1.split('.');
+    let (_, tag) = image.split_once("/argocd:v")?;
+    let mut numbers = tag.split('.');
     Some((numbers.next()?.parse().ok()?, numbers.next()?.parse().ok()?))
 }
 

@@ -152,35 +152,35 @@ fn wrong_types(manifest: &Value) -> Vec<(FieldPath, String)> {
 }
 
 /// Applies those of the API server's rules that are known here.
-pub(crate) fn without_server(it: Changed<'_>) -> Option<ObjectResult> {
-    let pods = BeforeAfter::new(it.before, it.after).map(|manifest| {
+pub(crate) fn without_server(change: Changed<'_>) -> Option<ObjectResult> {
+    let pods = BeforeAfter::new(change.before, change.after).map(|manifest| {
 match pod_of(manifest) { Some(pod) if !is_custom(manifest) => pod, _ => Default::default(), }
     });
     if let Some(reason) = new_violation(pods.as_ref()) {
-        return Some(it.refused(CheckKind::Validation, reason));
+        return Some(change.refused(CheckKind::Validation, reason));
     }
-    if let Some(port) = invalid_port(it.after)
-        && invalid_port(it.before).is_none()
+    if let Some(port) = invalid_port(change.after)
+        && invalid_port(change.before).is_none()
     {
-        return Some(it.refused(
+        return Some(change.refused(
             CheckKind::Validation,
             format!("its port {port} is not between 1 and 65535"),
         ));
     }
-    if selects_own_pods(it.before) && !selects_own_pods(it.after) {
-        return Some(it.refused(
+    if selects_own_pods(change.before) && !selects_own_pods(change.after) {
+        return Some(change.refused(
             CheckKind::Validation,
             "its selector does not match the labels of its template",
         ));
     }
-    if it.is_recreated() || it.sync.is_live || !hook(it.after).is_empty() {
+    if change.is_recreated() || change.sync.is_live || !hook(change.after).is_empty() {
         return None;
     }
-    let field = changed_immutable(it)?;
+    let field = changed_immutable(change)?;
     // The object may be gone by now, and the commit may follow a change that was made by hand.
-    Some(immutable(it, Some(field)).certain_if(
-        matches!(kind(it.after), "Job" | "Deployment" | "DaemonSet")
-            && it.before["spec"]["ttlSecondsAfterFinished"].is_null(),
+    Some(immutable(change, Some(field)).certain_if(
+        matches!(kind(change.after), "Job" | "Deployment" | "DaemonSet")
+            && change.before["spec"]["ttlSecondsAfterFinished"].is_null(),
     ))
 }
 
@@ -322,10 +322,10 @@ pub(crate) fn stale_owner(change: Changed<'_>, inventory: &Inventory) -> Option<
 /// Finds the objects that a second Application begins to deploy. There is one result for each pair.
 pub(crate) fn shared_objects(syncs: &Syncs, inventory: &Inventory) -> Vec<ObjectResult> {
     let mut pairs: Vec<([String; 2], Changed<'_>, usize)> = Vec::new();
-    for it in syncs.changed().filter(|it| {
+    for change in syncs.changed().filter(|it| {
         it.before.is_null() && it.sync.is_here && !it.sync.is_live && hook(it.after).is_empty()
     }) {
-        let (object, own) = (it.object(), name(&it.sync.app));
+        let (object, own) = (change.object(), name(&change.sync.app));
         let rendered = syncs
             .all
             .iter()
@@ -363,8 +363,8 @@ pub(crate) fn shared_objects(syncs: &Syncs, inventory: &Inventory) -> Vec<Object
         };
         let pair = [own.min(other), own.max(other)].map(String::from);
         match pairs.iter_mut().find(|(known, ..)| *known == pair) {
-            Some((_, first, more)) => *more += usize::from(first.index == it.index),
-            None => pairs.push((pair, it, 0)),
+            Some((_, first, more)) => *more += usize::from(first.index == change.index),
+            None => pairs.push((pair, change, 0)),
         }
     }
     let results = pairs.into_iter().map(|([first, second], it, more)| {

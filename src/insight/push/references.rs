@@ -173,6 +173,7 @@ pub(crate) fn needs_later_wave(
     let (late, (phase, wave)) = made.find(|(made, _)| {
         needed.iter().any(|(_, one)| one == made) && before.exists(made).is_absent()
     })?;
+    let (own_phase, _) = sync_order(change.after);
     Some(
         change
             .refused(
@@ -185,7 +186,7 @@ pub(crate) fn needs_later_wave(
             )
             .causing(
                 causes::NEEDED_IN_LATER_WAVE,
-                (phase == sync_order(change.after).0).then(|| Repair::wave(wave)),
+                (phase == own_phase).then(|| Repair::wave(wave)),
             ),
     )
 }

@@ -96,7 +96,8 @@ pub(crate) struct ObjectResult {
 
 impl ObjectResult {
     pub(crate) fn at(mut self, field: FieldPath) -> Self {
-        self.place.1 = field;
+        let (_, path) = &mut self.place;
+        *path = field;
         self
     }
 

@@ -212,7 +212,7 @@ impl Syncs {
         };
         rendering
             .map(|other| name(&other.app))
-            .or_else(|| Some(&declaring()?.0))
+            .or_else(|| declaring().map(|(app, _)| app.as_str()))
     }
 
     /// Whether another Application deletes an object, as the old one does when an Application is renamed.

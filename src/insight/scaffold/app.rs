@@ -105,7 +105,8 @@ pub(crate) fn app_objects(
     namespace: &str,
     options: &AppOptions,
 ) -> Result<Vec<Value>, ScaffoldError> {
-    let mut objects = duplicates::objects_in(&base(site, name, namespace, options)?.0.files)?;
+    let (scaffold, _) = base(site, name, namespace, options)?;
+    let mut objects = duplicates::objects_in(&scaffold.files)?;
     for object in objects
         .iter_mut()
         .filter(|object| object["kind"] != "PersistentVolume")

@@ -7,7 +7,7 @@ use crate::{
     domain::{
         Declared, DeclaredApp,
         json::{items, text},
-        repo_path::{join, split},
+        repo_path::{file_name, join},
     },
     insight::graph::secrets::Operator,
     yaml,
@@ -145,8 +145,8 @@ fn of_chart(site: Site<'_>, app: &DeclaredApp<'_>, source: &Value) -> Option<(St
         "" => &Value::Null,
         _ => document(site, directory, "Chart.yaml"),
     };
-    let is_chart = split(text(&source["chart"])).1 == CHART
-        || url.starts_with("oci://") && split(url).1 == CHART
+    let is_chart = file_name(text(&source["chart"])) == CHART
+        || url.starts_with("oci://") && file_name(url) == CHART
         || directory == "helm/sealed-secrets" && url.contains("/sealed-secrets");
     let mut dependencies = items(&local_chart["dependencies"]).iter();
     // The values of a dependency are below its name.
@@ -170,7 +170,7 @@ fn of_chart(site: Site<'_>, app: &DeclaredApp<'_>, source: &Value) -> Option<(St
         layers.push(values.clone());
     }
     match &helm["valuesObject"] {
-        Value::Null => layers.extend(yaml::documents(text(&helm["values"])).0),
+        Value::Null => layers.extend(yaml::readable_documents(text(&helm["values"]))),
         values => layers.push(values.clone()),
     }
     let value = |key: &str| {

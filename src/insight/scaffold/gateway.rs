@@ -44,7 +44,7 @@ pub(super) fn usual<'a>(
         "Ingress" | "Route" => Some(false),
         _ => parents(object).map(|_| true),
     });
-    let domain = host.and_then(|host| Some(host.split_once('.')?.1));
+    let domain = host.and_then(|host| host.split_once('.')).map(|(_, domain)| domain);
     let in_domain = |object: &Declared| domains_of(object).iter().any(|own| Some(*own) == domain);
     let found = site.usual(namespace, |route| {
         if in_domain(route) { parents(route) } else { None }
@@ -76,6 +76,7 @@ fn parents_of<'a>(route: &'a Declared, new: (&str, &str)) -> Option<Vec<Parent<'
     if route.kind() != "HTTPRoute" || !has_backend(route) {
         return None;
     }
+    let (namespace, _) = new;
     let names = Names::of(route, new);
     let references = route.items("/spec/parentRefs").iter();
     let references = references.filter(|one| matches!(text(&one["kind"]), "" | "Gateway"));
@@ -85,7 +86,7 @@ fn parents_of<'a>(route: &'a Declared, new: (&str, &str)) -> Option<Vec<Parent<'
                 .as_str()
                 .filter(|one| Syntax::Subdomain.accepts(one))
         };
-        let beside = Some(route.namespace.as_str()).filter(|own| !["", new.0].contains(own));
+        let beside = Some(route.namespace.as_str()).filter(|own| !["", namespace].contains(own));
         // A listener that is named after the neighbour serves only its host.
         let section = field("sectionName").filter(|section| !names.occur_in(section));
         Some(Parent {

@@ -286,7 +286,10 @@ if object.namespace == namespace { found = found.or_else(|| annotated(ISSUER)); 
             Some((key, issuer.as_str(), "the profile"))
         })
     };
-    let usual = usual.map(|usual| (usual.value.0, usual.value.1, usual.file));
+    let usual = usual.map(|usual| {
+    let (key, issuer) = usual.value;
+    (key, issuer, usual.file)
+    });
     usual.or_else(in_profile)
 }
 

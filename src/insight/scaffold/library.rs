@@ -57,7 +57,7 @@ fn remotes_of(pod: &Value) -> Option<Remotes<'_>> {
         let holder = paths.find(|path| is_within(&mount.directory, path));
         // Where each remote has a volume of its own, the one volume here holds them all.
         let holder = holder.and_then(|path| match path == mount.directory {
-            true => Some(path.rsplit_once('/')?.0),
+            true => path.rsplit_once('/').map(|(dir, _)| dir),
             false => Some(path),
         });
         parent = parent.or(holder.filter(|path| Syntax::AbsolutePath.accepts(path)));
@@ -108,7 +108,8 @@ pub(super) fn claim<'a>(site: Site<'a>, namespace: &str, parent: &str) -> Option
             .any(|word| ["media", "library"].contains(&word))
             && !words.any(|word| ["config", "cache"].contains(&word));
         let has_export = export(site, declared)
-            .is_some_and(|export| export.value.1 == site.profile.media.path.as_str());
+            .map(|export| export.value)
+            .is_some_and(|(_, path)| path == site.profile.media.path.as_str());
         if !is_shared || !(in_parent.is_some() || has_export || is_named) {
             return None;
         }

@@ -131,7 +131,7 @@ impl OperatorOptions {
             arguments.extend(OPENSHIFT_APIS.map(|api| format!("--api-versions={api}")));
         }
         let mut fixed = Vec::new();
-        for values in &yaml::documents(defaults).0 {
+        for values in &yaml::readable_documents(defaults) {
             scalars("", values, &mut fixed);
         }
         let given = self.given_values()?;

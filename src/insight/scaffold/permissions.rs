@@ -251,7 +251,8 @@ pub(super) fn label(
     });
     let owner = owners.min_by_key(|(_, manager)| manager.is_none());
     let manager = live.and_then(|live| Some(&**live.meta.labels.get(MANAGED_BY)?));
-    match (manager.or_else(|| owner?.1), owner, live) {
+    let declared_manager = owner.and_then(|(_, manager)| manager);
+    match (manager.or(declared_manager), owner, live) {
         (Some(manager), ..) if manager == argocd_namespace => {}
         (Some(manager), ..) => scaffold.notes.push(format!(
             "The label {MANAGED_BY} gives {namespace} to the Argo CD in {manager}, so the one in {argocd_namespace} may be unable to write there. --argocd-namespace chooses another."

@@ -61,7 +61,8 @@ impl Disk {
                 is_for_one_pod && (recommended.is_none() || matches!(found, None | Some("single")))
             })
         }) } else { None };
-        let class = given.or(usual.as_ref().map(|usual| usual.value.0));
+        let (usual_name, usual_trait) = usual.as_ref().map(|usual| usual.value).unzip();
+        let class = given.or(usual_name);
         let class = class.map(str::to_owned).or(recommended);
         let default = site
             .inventory
@@ -70,7 +71,7 @@ impl Disk {
         let effective = class.as_deref().or(default);
         let found = effective
             .and_then(|class| advise::class_trait(&tree, site.inventory, site.profile, class))
-            .or_else(|| usual.as_ref()?.value.1);
+            .or(usual_trait.flatten());
         let needs_sharing = match usage {
             Usage::OnePod { .. } => None,
             Usage::Replicas => Some("several replicas share the volume"),
@@ -188,7 +189,9 @@ fn decide(tree: &Tree, usage: Usage<'_>) -> String {
     ];
     let answers =
         answers.map(|(id, yes)| (id.to_owned(), if yes { "yes" } else { "no" }.to_owned()));
-    match advise::walk(tree, &answers.into()).1 {
+    let answers = answers.into();
+    let (_, position) = advise::walk(tree, &answers);
+    match position {
         Some(TreePosition::End(outcome)) => outcome.wants.clone(),
         _ => "shared".to_owned(),
     }

@@ -24,22 +24,22 @@ const TOO_FAR: Outlook = Outlook::Unknown("it grows, but the span is too short f
 const IRREGULAR: Outlook = Outlook::Unknown("it grows, but not steadily");
 
 /// Returns the trend of the used bytes, or `None` without a sample or a capacity.
-pub(super) fn growth(used: impl Iterator<Item = Point>, capacity: u64) -> Option<Growth> {
+pub(super) fn growth(used: impl Iterator<Item = (f64, f64)>, capacity: u64) -> Option<Growth> {
     let points = valid(used);
 if capacity == 0 { return None; }
 let first = points.first()?;
 let last = points.last()?;
-    let (outlook, since) = if last.1 >= capacity as f64 * FULL {
-        (Outlook::Full, first.0)
+    let (outlook, since) = if last.value >= capacity as f64 * FULL {
+        (Outlook::Full, first.at)
     } else {
         outlook(&without_jumps(without_spikes(&points)), capacity as f64)
     };
     Some(Growth {
         outlook,
         since: time(since),
-        until: time(last.0),
+        until: time(last.at),
         interval: interval(&points),
-        used: last.1 as u64,
+        used: last.value as u64,
         capacity,
     })
 }
@@ -53,9 +53,9 @@ fn outlook(points: &[Point], capacity: f64) -> (Outlook, f64) {
         if recent.len() < MIN_SAMPLES || span(recent) < MIN_SPAN {
             break;
         }
-        let (since, start) = recent[0];
+        let since = recent[0].at;
         // Growth into space that was in use before may be one tooth of a saw-tooth.
-        let is_new_space = highest(earlier) <= start + range(recent) / 10.0;
+        let is_new_space = highest(earlier) <= recent[0].value + range(recent) / 10.0;
         if is_new_space && let Some(line) = steady(recent) {
             return (extrapolate(recent, line, capacity), since);
         }
@@ -65,7 +65,7 @@ fn outlook(points: &[Point], capacity: f64) -> (Outlook, f64) {
             return (Outlook::NotFilling, since);
         }
     }
-    (outlook, points.first().map_or(0.0, |first| first.0))
+    (outlook, points.first().map_or(0.0, |first| first.at))
 }
 
 /// A line through the peaks of a series.
@@ -79,7 +79,7 @@ struct TrendLine {
 
 fn extrapolate(points: &[Point], line: TrendLine, capacity: f64) -> Outlook {
     let span = span(points);
-    let left = (capacity - line.end.1).max(0.0) / line.rate;
+    let left = (capacity - line.end.value).max(0.0) / line.rate;
     // A few hours may lie within one cycle of compaction, or within one large copy.
     let horizon = span * if span < 3.0 * HOUR { 12.0 } else { 48.0 };
     if left > YEAR && span >= MIN_LEVEL_SPAN {
@@ -88,7 +88,7 @@ fn extrapolate(points: &[Point], line: TrendLine, capacity: f64) -> Outlook {
         TOO_FAR
     } else {
         Outlook::Filling {
-            full_at: time(line.end.0 + left),
+            full_at: time(line.end.at + left),
             bytes_per_day: line.rate * DAY,
         }
     }
@@ -106,7 +106,7 @@ fn steady(points: &[Point]) -> Option<TrendLine> {
     let at_end = || {
         points
             .iter()
-            .map(|(at, value)| value + rate * (last.0 - at))
+            .map(|point| point.value + rate * (last.at - point.at))
     };
     let (low, high) = (quantile(at_end(), 0.1), quantile(at_end(), 0.9));
     let scatter = high - low;
@@ -116,19 +116,19 @@ fn steady(points: &[Point]) -> Option<TrendLine> {
     let keeps_rate =
         |nth: usize| (slope(quarter(nth), quarter(nth + 1)) - rate).abs() <= rate * RATE_TOLERANCE;
     let is_steady = growth > scatter * MIN_GROWTH_TO_SCATTER
-        && (low - margin..=high + margin).contains(&last.1)
+        && (low - margin..=high + margin).contains(&last.value)
         && (0..3).all(keeps_rate);
     is_steady.then_some(TrendLine {
         rate,
-        end: (last.0, high),
+        end: Point { value: high, ..last },
     })
 }
 
 /// Whether the peaks of the second half are hardly higher than those of the first.
 fn is_level(points: &[Point], capacity: f64) -> bool {
     let (earlier, later) = points.split_at(points.len() / 2);
-    let peaks = |half: &[Point]| quantile(half.iter().map(|point| point.1), 0.9);
-    let last = later.last().map_or(0.0, |last| last.1);
+    let peaks = |half: &[Point]| quantile(half.iter().map(|point| point.value), 0.9);
+    let last = later.last().map_or(0.0, |last| last.value);
     let rise = (peaks(later) - peaks(earlier)).max(last - highest(earlier));
     rise <= range(points) / 10.0 || rise / span(later) * YEAR < capacity - last
 }
@@ -137,8 +137,8 @@ fn is_level(points: &[Point], capacity: f64) -> bool {
 fn without_spikes(points: &[Point]) -> Vec<Point> {
     let mut smooth = points.to_vec();
     for (point, around) in smooth.iter_mut().skip(1).zip(points.windows(3)) {
-        let (before, after) = (around[0].1, around[2].1);
-        point.1 = point.1.clamp(before.min(after), before.max(after));
+        let (before, after) = (around[0].value, around[2].value);
+        point.value = point.value.clamp(before.min(after), before.max(after));
     }
     smooth
 }
@@ -147,7 +147,7 @@ fn without_spikes(points: &[Point]) -> Vec<Point> {
 /// other jump are moved by its size. Repeated jumps, as from nightly backups or log rotation, stay.
 fn without_jumps(mut points: Vec<Point>) -> Vec<Point> {
     let rate = median(points.windows(2).map(|pair| slope(pair[0], pair[1])));
-    let excess = |pair: &[Point]| pair[1].1 - pair[0].1 - rate * (pair[1].0 - pair[0].0);
+    let excess = |pair: &[Point]| pair[1].value - pair[0].value - rate * (pair[1].at - pair[0].at);
     let changes: Vec<f64> = points.windows(2).map(excess).collect();
     let sizes = || changes.iter().map(|change| change.abs());
     let range = range(&points);
@@ -164,38 +164,37 @@ fn without_jumps(mut points: Vec<Point>) -> Vec<Point> {
     for (at, change) in jumps {
         if change < -range / 5.0 {
             start = at;
-        } else if points[at].0 - points[at - 1].0 <= gap {
-            points[..at].iter_mut().for_each(|point| point.1 += change);
+        } else if points[at].at - points[at - 1].at <= gap {
+            points[..at].iter_mut().for_each(|point| point.value += change);
         }
     }
     points.split_off(start)
 }
 
 fn slope(from: Point, to: Point) -> f64 {
-    (to.1 - from.1) / (to.0 - from.0)
+    (to.value - from.value) / (to.at - from.at)
 }
 
 fn centre(points: &[Point]) -> Point {
-    let (times, values) = (
-        points.iter().map(|point| point.0),
-        points.iter().map(|point| point.1),
-    );
-    (mean(times), mean(values))
+    Point {
+    at: mean(points.iter().map(|point| point.at)),
+    value: mean(points.iter().map(|point| point.value)),
+    }
 }
 
 fn span(points: &[Point]) -> f64 {
     match points {
-        [first, .., last] => last.0 - first.0,
+        [first, .., last] => last.at - first.at,
         _ => 0.0,
     }
 }
 
 fn highest(points: &[Point]) -> f64 {
-    points.iter().map(|point| point.1).fold(f64::MIN, f64::max)
+    points.iter().map(|point| point.value).fold(f64::MIN, f64::max)
 }
 
 fn range(points: &[Point]) -> f64 {
-    highest(points) - points.iter().map(|point| point.1).fold(f64::MAX, f64::min)
+    highest(points) - points.iter().map(|point| point.value).fold(f64::MAX, f64::min)
 }
 
 #[cfg(test)]
@@ -205,13 +204,13 @@ mod tests {
     const GIB: f64 = (1_u64 << 30) as f64;
 
     /// Hourly samples of the last `days`, of a function from days (0 is now) to GiB.
-    fn hourly(days: f64, mut used: impl FnMut(f64) -> f64) -> Vec<Point> {
+    fn hourly(days: f64, mut used: impl FnMut(f64) -> f64) -> Vec<(f64, f64)> {
         let hours = (0..=(days * 24.0) as u32).rev();
         let days = hours.map(|hour| -f64::from(hour) / 24.0);
         days.map(|day| (day * DAY, used(day) * GIB)).collect()
     }
 
-    fn of(points: Vec<Point>) -> Outlook {
+    fn of(points: Vec<(f64, f64)>) -> Outlook {
         growth(points.into_iter(), 100 << 30).unwrap().outlook
     }
 

@@ -50,7 +50,7 @@ pub(crate) fn node_load(
     let prometheus = prometheus.filter(|(series, _)| series.iter().any(|one| !one.is_empty()));
     let is_current = |series: &Vec<Point>| {
         let max_age = MAX_SAMPLE_AGE.max(interval(series) * 3.0);
-        series.last().is_some_and(|last| end - last.0 <= max_age)
+        series.last().is_some_and(|last| end - last.at <= max_age)
     };
     let own = || {
         let series = log.nodes.get(name)?.each_ref();
@@ -58,7 +58,7 @@ pub(crate) fn node_load(
         Some((series.map(|one| valid(one.points())), Basis::Own(since)))
     };
     let ([cpu, memory], basis) = match prometheus {
-        Some(found) if found.0.iter().all(is_current) => found,
+        Some((series, basis)) if series.iter().all(is_current) => (series, basis),
         outdated => own().or(outdated)?,
     };
     let start = (basis.since().as_second() as f64).min(end - MIN_SPAN);
@@ -93,10 +93,10 @@ fn peaks(
         cell.min(cells.saturating_sub(1))
     };
     let max_step = (interval(series) * 2.5).max(60.0);
-    for (nth, (at, value)) in series.iter().copied().enumerate() {
+    for (nth, Point { at, value }) in series.iter().copied().enumerate() {
         let until = match series.get(nth + 1) {
             _ if at < start => continue,
-            Some((next, _)) if next - at <= max_step => cell(*next),
+            Some(next) if next.at - at <= max_step => cell(next.at),
             None if end - at <= max_step.max(newest_holds) => cells,
             _ => 0,
         };
@@ -115,7 +115,7 @@ mod tests {
     #[test]
     fn missing_samples_leave_a_gap_but_sparse_ones_do_not() {
         let minutes = [0, 2, 4, 14, 16];
-        let series = minutes.map(|minute| (f64::from(minute * 60), f64::from(minute)));
+        let series = minutes.map(|minute| Point { at: f64::from(minute * 60), value: f64::from(minute) });
         let shown = |end: f64, cells| {
             let peaks = peaks(&series, (0.0, end * 60.0), cells, 0.0).into_iter();
             String::from_iter(peaks.map(|peak| if peak.is_some() { '#' } else { '.' }))

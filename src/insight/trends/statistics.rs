@@ -2,20 +2,25 @@
 
 use crate::domain::{Sample, Time};
 
-/// A Unix time in seconds, and a value.
-pub(super) type Point = (f64, f64);
+#[derive(Clone, Copy)]
+pub(super) struct Point {
+/// A Unix time in seconds.
+pub at: f64,
+pub value: f64,
+}
 
-pub(super) fn points(samples: &[Sample]) -> impl Iterator<Item = Point> {
+pub(super) fn points(samples: &[Sample]) -> impl Iterator<Item = (f64, f64)> {
     let samples = samples.iter();
     samples.map(|sample| (sample.at.as_second() as f64, sample.value))
 }
 
 /// Returns the points that are measurements, each later than the one before.
-pub(super) fn valid(points: impl Iterator<Item = Point>) -> Vec<Point> {
+pub(super) fn valid(points: impl Iterator<Item = (f64, f64)>) -> Vec<Point> {
     let mut points: Vec<Point> = points
         .filter(|(_, value)| value.is_finite() && *value >= 0.0)
+        .map(|(at, value)| Point { at, value })
         .collect();
-    points.dedup_by(|next, kept| next.0 <= kept.0);
+    points.dedup_by(|next, kept| next.at <= kept.at);
     points
 }
 
@@ -30,7 +35,8 @@ pub(super) fn quantile(values: impl Iterator<Item = f64>, share: f64) -> f64 {
         return 0.0;
     };
     let rank = (last as f64 * share).round() as usize;
-    *values.select_nth_unstable_by(rank, f64::total_cmp).1
+    let (_, value, _) = values.select_nth_unstable_by(rank, f64::total_cmp);
+    *value
 }
 
 pub(super) fn mean(values: impl ExactSizeIterator<Item = f64>) -> f64 {
@@ -44,5 +50,5 @@ pub(super) fn median(values: impl Iterator<Item = f64>) -> f64 {
 
 /// Returns the usual number of seconds between two points.
 pub(super) fn interval(points: &[Point]) -> f64 {
-    median(points.windows(2).map(|pair| pair[1].0 - pair[0].0))
+    median(points.windows(2).map(|pair| pair[1].at - pair[0].at))
 }

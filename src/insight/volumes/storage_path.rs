@@ -147,7 +147,8 @@ pub(crate) fn stuck_path(
         let at = STAGES
             .iter()
             .position(|(_, question)| *question == stage.question)?;
-        (at != CONSUMER || stage.stand == StageStatus::Stuck).then_some((STAGES[at].0, stage.stand))
+        let (name, _) = STAGES[at];
+        (at != CONSUMER || stage.stand == StageStatus::Stuck).then_some((name, stage.stand))
     });
     named.collect()
 }

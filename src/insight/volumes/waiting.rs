@@ -217,7 +217,7 @@ pub(crate) fn refusal_in(text: &str) -> Option<Refusal> {
 pub(crate) fn refused_condition(deleter: Deleter<'_>) -> Option<&Condition> {
     let (conditions, kind) = match deleter {
         Deleter::Cascade(app) => (app.conditions.as_slice(), "DeletionError"),
-        Deleter::Namespace(it) => (it.conditions.as_slice(), "NamespaceDeletionContentFailure"),
+        Deleter::Namespace(namespace) => (namespace.conditions.as_slice(), "NamespaceDeletionContentFailure"),
         Deleter::Sync(..) | Deleter::Collector(_) => return None,
     };
     let mut conditions = conditions.iter();

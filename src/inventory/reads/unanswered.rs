@@ -59,7 +59,7 @@ impl Inventory {
         let failure = |id: SourceId| match &self.sources.get(&id)?.state {
             // the cluster has no such API
             SourceState::Unreachable { retry: None, .. } | SourceState::Connecting => None,
-            state => Some(format!("{}: {}", id.word(), outstanding(state)?.1)),
+            state => outstanding(state).map(|(_, reason)| format!("{}: {reason}", id.word())),
         };
         let both = [SourceId::Metrics, SourceId::Kubelets];
         both.into_iter().filter_map(failure).collect()

@@ -42,7 +42,8 @@ impl Series {
             });
             let half = MAX_SAMPLES as u32 / 2;
             // A gap must not make the series coarser than its samples are.
-            let dense = self.samples.windows(2).map(|pair| pair[1].0 - pair[0].0);
+            let times = self.samples.iter().map(|(at, _)| *at);
+            let dense = times.clone().zip(times.skip(1)).map(|(at, next)| next - at);
             let step = dense.min().unwrap_or(self.step);
             self.step = step.max(self.step).min((newest - oldest) / half);
         }

@@ -102,8 +102,8 @@ fn due(world: &World) -> Vec<Value> {
     })
 }
 
-fn edit(world: &World, place: &ObjectKey, change: impl FnOnce(&mut Value)) {
-    world.edit("Application", &place.0, &place.1, change);
+fn edit(world: &World, (namespace, name): &ObjectKey, change: impl FnOnce(&mut Value)) {
+    world.edit("Application", namespace, name, change);
 }
 
 /// Updates the application's status.
@@ -207,7 +207,8 @@ fn left_over(world: &World, app: &Value, commit: &Commit) -> Vec<Value> {
         })
         .map(|entry| {
             let mut entry = entry.clone();
-            if of_kind(entry_at(&entry).0).is_some() {
+            let (kind, ..) = entry_at(&entry);
+            if of_kind(kind).is_some() {
                 entry["status"] = json!("OutOfSync");
                 entry["requiresPruning"] = json!(true);
             } else {
@@ -220,7 +221,8 @@ fn left_over(world: &World, app: &Value, commit: &Commit) -> Vec<Value> {
 
 /// Runs auto-sync: at once for a new commit, and after the self-heal delay for drift.
 fn auto_sync(world: &World, place: &ObjectKey, now: Timestamp) {
-    let Some(app) = world.find("Application", &place.0, &place.1) else {
+    let (namespace, name) = place;
+    let Some(app) = world.find("Application", namespace, name) else {
         return;
     };
     let auto = &app["spec"]["syncPolicy"]["automated"];
@@ -396,7 +398,8 @@ fn finish(
             history.drain(..extra);
         }
     });
-    if let Some(app) = world.find("Application", &place.0, &place.1) {
+    let (namespace, name) = place;
+    if let Some(app) = world.find("Application", namespace, name) {
         events::ended(world, &app, operation, now);
     }
 }

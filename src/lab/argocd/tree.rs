@@ -232,7 +232,8 @@ pub(super) fn manifests(request: &ArgoRequest, app: &Value) -> Result<Value, Arg
     })?;
     let all = commit.items.iter().map(|item| {
         let mut manifest = item.manifest.clone();
-        let (group, version) = (str_field(&item.entry, "group"), version(item.key().0));
+        let (kind, ..) = item.key();
+        let (group, version) = (str_field(&item.entry, "group"), version(kind));
         manifest["apiVersion"] = json!(format!("{group}/{version}").trim_start_matches('/'));
         json!(manifest.to_string())
     });

@@ -39,10 +39,8 @@ pub(super) const PROJECTS: ServedKind = ServedKind {
 fn groups() -> BTreeMap<&'static str, (&'static str, Vec<&'static ServedKind>)> {
     let mut out: BTreeMap<&str, (&str, Vec<&ServedKind>)> = BTreeMap::new();
     for kind in KINDS {
-        out.entry(kind.group)
-            .or_insert_with(|| (kind.version, Vec::new()))
-            .1
-            .push(kind);
+        let (_, kinds) = out.entry(kind.group).or_insert_with(|| (kind.version, Vec::new()));
+        kinds.push(kind);
     }
     out
 }

@@ -97,7 +97,7 @@ fn schema(fields: &'static str) -> Value {
     for field in fields.split(' ') {
         let Some((name, type_name)) = field
             .split_once('=')
-            .and_then(|(name, rest)| Some((name, rest.split_once(':')?.1)))
+            .and_then(|(name, rest)| rest.split_once(':').map(|(_, type_name)| (name, type_name)))
         else {
             continue;
         };

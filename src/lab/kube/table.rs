@@ -29,7 +29,7 @@ use Cell::{Computed, Count, Maybe, Since, Text};
 
 const NAME: Column = ("Name", 0, Text("/metadata/name"));
 const AGE: Column = ("Age", 0, Since("/metadata/creationTimestamp"));
-const NONE: Column = ("", 1, Computed(|_, _| "<none>".into()));
+const NONE: Cell = Computed(|_, _| "<none>".into());
 
 const PODS: &[Column] = &[
     NAME,
@@ -39,8 +39,8 @@ const PODS: &[Column] = &[
     AGE,
     ("IP", 1, Maybe("/status/podIP")),
     ("Node", 1, Maybe("/spec/nodeName")),
-    ("Nominated Node", 1, NONE.2),
-    ("Readiness Gates", 1, NONE.2),
+    ("Nominated Node", 1, NONE),
+    ("Readiness Gates", 1, NONE),
 ];
 const NODES: &[Column] = &[
     NAME,
@@ -49,7 +49,7 @@ const NODES: &[Column] = &[
     AGE,
     ("Version", 0, Text("/status/nodeInfo/kubeletVersion")),
     ("Internal-IP", 1, Computed(internal_address)),
-    ("External-IP", 1, NONE.2),
+    ("External-IP", 1, NONE),
     ("OS-Image", 1, Text("/status/nodeInfo/osImage")),
     ("Kernel-Version", 1, Text("/status/nodeInfo/kernelVersion")),
     (

@@ -44,7 +44,7 @@ fn fill(namespace: &str, name: &str, capacity: u64) -> (u64, u64) {
 /// Returns a container's current CPU use in millicores and memory use in MiB. Each is a share of
 /// the request that is fixed per workload and fluctuates slightly.
 pub(crate) fn used(pod: &Value, container: &Value) -> (u64, u64) {
-    let requested = schedule::container_requests(container);
+    let (cpu, memory) = schedule::container_requests(container);
     let name = container["name"].as_str().unwrap_or_default();
     let app = pod["metadata"]["labels"]["app"].as_str().unwrap_or(name);
     let app_hash = digest(app);
@@ -52,8 +52,8 @@ pub(crate) fn used(pod: &Value, container: &Value) -> (u64, u64) {
     let wave = 94 + digest(&format!("{app}{name}{minute}")) % 13;
     let share = |amount: i64, percent: u64| amount.max(0).unsigned_abs() * percent * wave / 10_000;
     (
-        share(requested.0, 12 + app_hash % 75),
-        share(requested.1, 45 + app_hash % 48),
+        share(cpu, 12 + app_hash % 75),
+        share(memory, 45 + app_hash % 48),
     )
 }
 
@@ -68,7 +68,7 @@ fn lasting_containers(pod: &Value) -> impl Iterator<Item = &Value> {
 fn used_by(pod: &Value) -> (u64, u64) {
     lasting_containers(pod)
         .map(|container| used(pod, container))
-        .fold((0, 0), |a, b| (a.0 + b.0, a.1 + b.1))
+        .fold((0, 0), |(all_cpu, all_memory), (cpu, memory)| (all_cpu + cpu, all_memory + memory))
 }
 
 fn stamp() -> String {
@@ -132,10 +132,10 @@ pub(crate) fn used_by_node(lab: &Lab) -> BTreeMap<String, (u64, u64)> {
         lab.world.scan(kind, |pods| {
             for pod in pods.map(StoredObject::value).filter(|pod| is_running(pod)) {
                 let node = pod["spec"]["nodeName"].as_str().unwrap_or_default();
-                let sum = used.entry(node.to_owned()).or_insert(SYSTEM_USE);
+                let (all_cpu, all_memory) = used.entry(node.to_owned()).or_insert(SYSTEM_USE);
                 let (cpu, memory) = used_by(&pod);
-                sum.0 += cpu;
-                sum.1 += memory;
+                *all_cpu += cpu;
+                *all_memory += memory;
             }
         });
     }

@@ -127,7 +127,7 @@ fn volumes(lab: &Lab, is_capacity: bool) -> Vec<Series> {
         let sizes = (volume.used as f64, volume.capacity as f64);
         let (filling, share) = FILLING_PVC;
         let slope = if volume.name == filling {
-            share * sizes.1
+            share * volume.capacity as f64
         } else {
             0.0
         };
@@ -186,7 +186,8 @@ fn peak_memory(lab: &Lab, query: &str) -> Option<Series> {
         Some(if last_end == "OOMKilled" {
             mebi(text(container, "/resources/limits/memory")) as f64 * 0.99
         } else {
-            usage::used(pod, container).1 as f64
+            let (_, memory) = usage::used(pod, container);
+            memory as f64
         })
     });
     Some(Series {

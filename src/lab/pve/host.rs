@@ -34,8 +34,10 @@ pub(crate) struct Host {
     began: i64,
     guests: Vec<Guest>,
     tasks: Vec<Task>,
-    /// The time of the last status report, and its guest rows.
-    report: (i64, Vec<Value>),
+    /// The time of the last status report.
+    reported_at: i64,
+    /// The guest rows of the last status report.
+    report: Vec<Value>,
     pid: u32,
     /// The number of times all tickets were invalidated.
     pub(super) ticket_generation: u32,
@@ -91,7 +93,8 @@ impl Host {
             began: now,
             guests: guest::all(now, setup.cluster, is_neglected),
             tasks: past_tasks(now, is_neglected),
-            report: (0, Vec::new()),
+            reported_at: 0,
+            report: Vec::new(),
             pid: 1_221_904,
             ticket_generation: 0,
             traffic: Default::default(),
@@ -133,7 +136,7 @@ impl Host {
 
     /// Makes the next request build a new report. Its rows are paired with the guests by position.
     const fn invalidate_report(&mut self) {
-        self.report.0 = 0;
+        self.reported_at = 0;
     }
 
     /// Injects a fault, named by the path below `/lab/proxmox`. Returns whether there is such a fault.
@@ -296,12 +299,13 @@ impl Host {
 
     /// Returns `/cluster/resources` as last reported, except that locks and HA states are current.
     pub(super) fn resources(&mut self, request: &PveRequest<'_>) -> PveResult {
-        if request.now - self.report.0 >= REPORT_INTERVAL_SECONDS {
+        if request.now - self.reported_at >= REPORT_INTERVAL_SECONDS {
             let rows = self
                 .guests
                 .iter()
                 .map(|guest| guest.row(self.setup.release, request.now));
-            self.report = (request.now, rows.collect());
+            self.report = rows.collect();
+            self.reported_at = request.now;
         }
         let wanted = request.parameter("type");
         if let Some(other) = wanted.filter(|kind| !["vm", "storage", "node", "sdn"].contains(kind))
@@ -333,7 +337,7 @@ impl Host {
 
     /// Returns the guests that the client may see, as last reported.
     fn reported(&self, request: &PveRequest<'_>) -> Vec<Value> {
-        let all = self.report.1.iter().zip(&self.guests);
+        let all = self.report.iter().zip(&self.guests);
         all.filter(|(_, guest)| request.may(&format!("/vms/{}", guest.id), "VM.Audit"))
             .map(|(row, guest)| {
                 let mut row = match self.faults.is_pvestatd_dead() {

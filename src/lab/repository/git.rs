@@ -111,9 +111,10 @@ fn import_stream(commits: &[NewCommit]) -> String {
 /// Clones the repository at `url`. The checkout's own settings override the user's hooks, signing
 /// and push targets, and allow no network protocol.
 pub(super) fn clone(url: &str, checkout: &Path) -> Result<(), RepositoryError> {
+    let (name, email) = AUTHOR;
     let settings = [
-        format!("user.name={}", AUTHOR.0),
-        format!("user.email={}", AUTHOR.1),
+        format!("user.name={name}"),
+        format!("user.email={email}"),
         format!("remote.origin.pushurl={url}"),
     ];
     let fixed = [
@@ -148,7 +149,8 @@ pub(super) fn starts_with(
         "--max-parents=0",
         "--format=%ce %s",
     ];
-    let expected = format!("{} {subject}", AUTHOR.1);
+    let (_, email) = AUTHOR;
+    let expected = format!("{email} {subject}");
     match run(dir, &log, Stdio::null()) {
         Ok(roots) => Ok(String::from_utf8_lossy(&roots)
             .lines()

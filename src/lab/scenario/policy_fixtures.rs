@@ -12,7 +12,7 @@ const OBJECTS: &str = include_str!("../../../assets/lab/policy_fixtures.yaml");
 
 /// Creates the objects in `OBJECTS`.
 pub(super) fn build(world: &World, at: Timestamp, now: Timestamp) {
-    for mut object in crate::yaml::documents(OBJECTS).0 {
+    for mut object in crate::yaml::readable_documents(OBJECTS) {
         resolve_dates(&mut object, now);
         put(world, object, at);
     }

@@ -192,7 +192,8 @@ fn running(container: &Value, since: &str) -> Value {
 
 /// Whether a pod's fault affects a container: the first one, and all CSI sidecars.
 fn is_affected(pod: &Value, container: &Value) -> bool {
-    container["name"] == first_container(pod).0 || democratic_csi::is_sidecar(container)
+    let (first, _) = first_container(pod);
+    container["name"] == first || democratic_csi::is_sidecar(container)
 }
 
 /// Returns a pod's container statuses. `failing` gives that of an affected one from its name and image.

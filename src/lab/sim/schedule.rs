@@ -27,19 +27,19 @@ pub(crate) fn container_requests(container: &Value) -> (i64, i64) {
     )
 }
 
-fn sum(a: (i64, i64), b: (i64, i64)) -> (i64, i64) {
-    (a.0 + b.0, a.1 + b.1)
+fn sum((cpu, memory): (i64, i64), (more_cpu, more_memory): (i64, i64)) -> (i64, i64) {
+    (cpu + more_cpu, memory + more_memory)
 }
 
 /// Returns a pod's requests: the larger of its pod-level requests and the sum of its containers'
 /// requests.
 fn request(pod: &Value) -> (i64, i64) {
-    let containers = list(pod, "/spec/containers")
+    let (cpu, memory) = list(pod, "/spec/containers")
         .iter()
         .map(container_requests)
         .fold((0, 0), sum);
-    let pod_level = container_requests(&pod["spec"]);
-    (pod_level.0.max(containers.0), pod_level.1.max(containers.1))
+    let (pod_cpu, pod_memory) = container_requests(&pod["spec"]);
+    (pod_cpu.max(cpu), pod_memory.max(memory))
 }
 
 /// Schedules pending pods, or records why they cannot be scheduled.
@@ -168,11 +168,11 @@ fn check_fit(
     {
         return Err("Too many pods");
     }
-    let used = here().map(request).fold(request(pod), sum);
-    if milli(text(node, "/status/allocatable/cpu")) < used.0 {
+    let (cpu, memory) = here().map(request).fold(request(pod), sum);
+    if milli(text(node, "/status/allocatable/cpu")) < cpu {
         return Err("Insufficient cpu");
     }
-    let left = mebi(text(node, "/status/allocatable/memory")) - used.1;
+    let left = mebi(text(node, "/status/allocatable/memory")) - memory;
     if left < 0 {
         return Err("Insufficient memory");
     }

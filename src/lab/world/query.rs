@@ -43,7 +43,7 @@ impl World {
                 Some(table) => visit(
                     &mut table
                         .range((from, Bound::Unbounded))
-                        .take_while(|(key, _)| namespace.is_empty() || key.0 == namespace)
+                        .take_while(|((own, _), _)| namespace.is_empty() || *own == namespace)
                         .map(|(_, stored)| stored),
                 ),
                 None => visit(&mut std::iter::empty()),

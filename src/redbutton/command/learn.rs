@@ -17,7 +17,8 @@ pub fn learnable(line: &str, registry: &Registry) -> Option<String> {
     }
     let (name, verb) = part.matched.split_once(' ')?;
     let words: Vec<&str> = verb.split(' ').collect();
-    let is_known_verb = find_tool(name)?.verb(&words)?.0 == verb;
+    let (known, _) = find_tool(name)?.verb(&words)?;
+    let is_known_verb = known == verb;
     let pattern = is_known_verb.then(|| format!("{name} {verb} *"))?;
     let extended = registry.clone().and(Registry::parse(&pattern));
     (judge_line(line, &extended).verdict == Verdict::Allowed).then_some(pattern)

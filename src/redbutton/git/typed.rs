@@ -104,7 +104,7 @@ impl TypedPush {
             let base = match flag {
                 "=" => continue,
                 "*" => "",
-                " " | "+" => summary.split_once("..")?.0,
+                " " | "+" => summary.split_once("..").map(|(old, _)| old)?,
                 _ => return None,
             };
             // a new tag may match the version range of an Application

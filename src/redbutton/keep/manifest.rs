@@ -60,7 +60,10 @@ pub(in crate::redbutton) fn forget(session: &Session<'_>, pv: &Target) -> io::Re
 /// Returns the PVs whose manifest differs from the saved one, or was never saved.
 pub(super) fn unsaved(mut pvs: Vec<Value>, saved: &[SavedVolume]) -> Vec<Value> {
     let saved: BTreeMap<&str, &Value> = saved.iter().map(|it| (&*it.uid, &it.manifest)).collect();
-    pvs.retain(|pv| saved.get(metadata(pv, "uid")) != Some(&&parse(&lines_of(pv)).0));
+    pvs.retain(|pv| {
+    let (manifest, ..) = parse(&lines_of(pv));
+    saved.get(metadata(pv, "uid")) != Some(&&manifest)
+    });
     pvs
 }
 

@@ -83,10 +83,10 @@ impl fmt::Display for Blocker {
         match self {
             Self::Unschedulable(reason) => write!(f, "cannot be scheduled: {reason}"),
             Self::Refused(message) => write!(f, "is refused now (ReplicaFailure): {message}"),
-            Self::Missing(it) => write!(
+            Self::Missing(object) => write!(
                 f,
                 "cannot start: {} {} does not exist",
-                it.kind, it.key.name
+                object.kind, object.key.name
             ),
             Self::TerminatingPvc(name) => write!(f, "cannot mount the Terminating PVC {name}"),
         }

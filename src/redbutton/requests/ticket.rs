@@ -39,21 +39,23 @@ pub(super) struct Receipt {
 impl Arrival {
     pub(super) fn new(submission: Submission) -> (Self, Receipt) {
         let deadline = Instant::now() + submission.request.timeout();
-        let (first, start, outcome) = (oneshot::channel(), oneshot::channel(), oneshot::channel());
+        let (first_sender, first) = oneshot::channel();
+        let (start_sender, start) = oneshot::channel();
+        let (outcome_sender, outcome) = oneshot::channel();
         let arrival = Self {
             submission,
-            first: first.0,
+            first: first_sender,
             ticket: Ticket {
                 deadline,
-                start: Some(start.0),
-                outcome: outcome.0,
+                start: Some(start_sender),
+                outcome: outcome_sender,
             },
         };
         let receipt = Receipt {
             deadline,
-            first: first.1,
-            start: start.1,
-            outcome: outcome.1,
+            first,
+            start,
+            outcome,
         };
         (arrival, receipt)
     }
@@ -105,7 +107,8 @@ impl Ticket {
         let is_claimed = self.start.take().is_none_or(|start| start.send(()).is_ok());
         if !is_claimed {
             // a closed channel, so that it still counts as lapsed
-            self.start = Some(oneshot::channel().0);
+            let (closed, _) = oneshot::channel();
+            self.start = Some(closed);
         }
         is_claimed
     }

@@ -60,12 +60,14 @@ pub(crate) fn from_dump(
 ) -> Result<BTreeMap<ObjectRef, Value>, dump::DumpError> {
     let kinds: Vec<&str> = objects
         .iter()
-        .map(|object| kind_and_group(object).0)
+        .map(kind_and_group)
+        .map(|(kind, _)| kind)
         .collect();
     let mut manifests = BTreeMap::new();
     dump::manifests(path, &kinds, &mut |kind, text| {
         let may_be = |object: &&ObjectRef| {
-            kind_and_group(object).0 == kind && text.contains(&*object.key.name)
+            let (own, _) = kind_and_group(object);
+            own == kind && text.contains(&*object.key.name)
         };
         for object in objects.iter().filter(may_be) {
             let manifest = serde_json::from_str(text).ok();
@@ -88,10 +90,11 @@ fn is_manifest_of(object: &ObjectRef, manifest: &Value) -> bool {
     let metadata = &manifest["metadata"];
     let api_version = manifest["apiVersion"].as_str();
     let group = api_version.map(|version| version.split_once('/').map_or("", |(group, _)| group));
+    let (_, wanted_group) = kind_and_group(object);
     metadata["name"] == *object.key.name
         && metadata["namespace"].as_str().unwrap_or_default() == namespace_there(&object.key)
         && group
-            .zip(kind_and_group(object).1)
+            .zip(wanted_group)
             .is_none_or(|(found, wanted)| found == wanted)
 }
 
@@ -100,9 +103,10 @@ pub(crate) fn add_type(object: &ObjectRef, manifest: &mut Value) {
     let Some(fields) = manifest.as_object_mut() else {
         return;
     };
+    let (kind, _) = kind_and_group(object);
     fields
         .entry("kind")
-        .or_insert(kind_and_group(object).0.into());
+        .or_insert(kind.into());
     if let Some(kind) = Kind::parse(&object.kind) {
         fields
             .entry("apiVersion")

@@ -6,7 +6,7 @@ use super::{forecasts::Forecasts, table::Grid};
 use crate::{
     domain::{Profile, Quantity, Text},
     insight::capacity::{
-        Answer, CapacityOverview, Forecast, Level, NOT_MODELLED, Share, Verdict, WorkloadRequest,
+        Answer, CapacityOverview, Forecast, Level, NOT_MODELLED, PodCount, Share, Verdict, WorkloadRequest,
     },
     text::{bytes, clean},
 };
@@ -107,7 +107,6 @@ pub(crate) fn node_grid(overview: &CapacityOverview) -> Grid {
         ">USED",
         ">PODS",
     ]);
-    let pods = |(pods, max): (usize, i64)| format!("{pods}/{max}");
     for node in &overview.nodes {
         let link = match node.link_gbit {
             0 => String::new(),
@@ -119,7 +118,7 @@ pub(crate) fn node_grid(overview: &CapacityOverview) -> Grid {
             Level::Critical
         };
         let shares = [&node.cpu, &node.memory];
-        grid.row(node_row(level, &node.label, link, shares, pods(node.pods)));
+        grid.row(node_row(level, &node.label, link, shares, node.pods.to_string()));
     }
     let shares = [&cluster.cpu, &cluster.memory];
     grid.row(node_row(
@@ -127,7 +126,7 @@ pub(crate) fn node_grid(overview: &CapacityOverview) -> Grid {
         "all",
         String::new(),
         shares,
-        pods(cluster.pods),
+        cluster.pods.to_string(),
     ));
     grid
 }
@@ -310,7 +309,7 @@ pub(crate) fn answer(
         ">PODS",
     ]);
     let mut row =
-        |level, name: &str, count: usize, [before, after]: [[&Share; 2]; 2], pods: (usize, i64)| {
+        |level, name: &str, count: usize, [before, after]: [[&Share; 2]; 2], pods: PodCount| {
             grid.row([
                 mark(level).into(),
                 name.into(),
@@ -323,7 +322,7 @@ pub(crate) fn answer(
                 percent(after[0].requested_share()),
                 percent(before[1].requested_share()),
                 percent(after[1].requested_share()),
-                format!("{}/{}", pods.0, pods.1),
+                pods.to_string(),
             ]);
         };
     for placement in &answer.landings {

@@ -64,7 +64,8 @@ impl Forecasts {
         for one in dated {
             let percent = one.share() * 100.0;
             let text = format!("{}: {percent:.0}% used, {}", one.store, one.describe());
-            let fill = Level::of(Some(one.share()), self.thresholds.0, self.thresholds.1);
+            let (warning, critical) = self.thresholds;
+            let fill = Level::of(Some(one.share()), warning, critical);
             lines.push((one.level().max(fill), text, Some(one)));
         }
         for group in others.chunk_by(|a, b| outlook(a) == outlook(b)) {

@@ -164,7 +164,8 @@ impl SourceActivity {
         for name in self.marks.keys() {
             if !open.contains(name) && !self.finished.contains(name) {
                 self.finished.insert(name.clone());
-                self.at.insert(name.0.clone(), now);
+                let (source, _) = name;
+                self.at.insert(source.clone(), now);
             }
         }
         let end = |read: &Awaited| self.at.get(&read.source).map_or(now, |at| *at + read.limit);

@@ -47,7 +47,7 @@ impl Program {
             Ok(())
         };
         let read = async {
-            let reply = read_start(stdout).await.map_err(failed)?.0;
+            let (reply, _) = read_start(stdout).await.map_err(failed)?;
             match reply.len() > MAX_BYTES {
                 true => Err(ModelError::TooLarge),
                 false => Ok(reply),

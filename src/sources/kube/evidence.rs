@@ -111,7 +111,8 @@ fn parse_log(body: &str, size: LogSize) -> Log {
     let mut bytes: usize = all.iter().map(|(_, line)| line.len() + 1).sum();
     let mut lines = &all[..];
     while bytes > size.bytes() && lines.len() > 1 {
-        bytes -= lines[0].1.len() + 1;
+        let (_, oldest) = lines[0];
+        bytes -= oldest.len() + 1;
         lines = &lines[1..];
     }
     let mut text = String::with_capacity(bytes);

@@ -315,9 +315,8 @@ impl KubeReader {
             "api"
         };
         let path = format!("/openapi/v3/{root}/{api_version}");
-        Ok(serde_json::from_slice(
-            &self.getter.get(&path, JSON).await?.1,
-        )?)
+        let (_, body) = self.getter.get(&path, JSON).await?;
+        Ok(serde_json::from_slice(&body)?)
     }
 
     /// Returns the UID of an object, or `None` if the server reports that it does not exist.

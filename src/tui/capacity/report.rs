@@ -4,7 +4,7 @@ use super::section::{Cell, Column, Gauge, Row, Section};
 use crate::{
     domain::{Kind, ObjectRef, Profile, Quantity, Thresholds},
     insight::capacity::{
-        CapacityOverview, ClassUse, Cluster, Forecast, Level, NamespaceUse, NodeCapacity, Share,
+        CapacityOverview, ClassUse, Cluster, Forecast, Level, NamespaceUse, NodeCapacity, PodCount, Share,
     },
     text::{bytes, capitalized, percent},
 };
@@ -138,7 +138,7 @@ fn node_row(overview: &CapacityOverview, node: &NodeCapacity, bounds: &Threshold
     }
 }
 
-fn node_cells(cpu: &Share, memory: &Share, pods: (usize, i64), bounds: &Thresholds) -> Vec<Cell> {
+fn node_cells(cpu: &Share, memory: &Share, pods: PodCount, bounds: &Thresholds) -> Vec<Cell> {
     let resource = |share: &Share, amount: fn(Quantity) -> String| {
         let limits = share.limited.share_of(share.allocatable);
         [
@@ -150,13 +150,13 @@ fn node_cells(cpu: &Share, memory: &Share, pods: (usize, i64), bounds: &Threshol
     };
     let mut cells = Vec::from(resource(cpu, cores));
     cells.extend(resource(memory, size));
-    cells.push(format!("{}/{}", pods.0, pods.1).into());
+    cells.push(pods.to_string().into());
     cells
 }
 
 fn free_row(cluster: &Cluster) -> Row {
-    let (pods, max_pods) = cluster.pods;
-    let free_pods = usize::try_from(max_pods).unwrap_or(0).saturating_sub(pods);
+    let PodCount { current, max } = cluster.pods;
+    let free_pods = usize::try_from(max).unwrap_or(0).saturating_sub(current);
     Row {
         name: "free".into(),
         sentence: format!(

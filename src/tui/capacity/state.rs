@@ -73,7 +73,8 @@ impl CapacityScreen {
     /// Returns the section and the object of a row. A node is in two sections.
     fn identity(&self, at: usize) -> Option<(usize, ObjectRef)> {
         let (_, row) = self.row(at)?;
-        Some((self.shown[at].0, row.object.clone()?))
+        let (section, _) = self.shown[at];
+        Some((section, row.object.clone()?))
     }
 
     pub(super) fn len(&self) -> usize {
@@ -87,7 +88,8 @@ impl CapacityScreen {
     }
 
     pub(super) fn starts_section(&self, at: usize) -> bool {
-        at == 0 || self.shown[at - 1].0 != self.shown[at].0
+        let section = |at: usize| self.shown.get(at).map(|(section, _)| section);
+        at == 0 || section(at - 1) != section(at)
     }
 
     /// Returns the object under the cursor.

@@ -169,9 +169,10 @@ fn shown_sources(app: &App) -> Vec<(&SourceId, &SourceStatus)> {
     for (id, status) in app.inventory.sources.iter() {
         match out.last_mut() {
             _ if *id == SourceId::Kubelets => {}
-            Some(last) if last.0.word() == id.word() => {
-                if status.state.weight() > last.1.state.weight() {
-                    *last = (id, status);
+            Some((last_id, last)) if last_id.word() == id.word() => {
+                if status.state.weight() > last.state.weight() {
+                    *last_id = id;
+                    *last = status;
                 }
             }
             _ => out.push((id, status)),

@@ -40,7 +40,8 @@ const CAUSE_LINES: usize = 4;
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, guide: &mut Guide) {
     let theme = &app.theme;
     if is_alert(&guide.subject) {
-        let lines = alerts::view::stand_alone(app, &guide.subject, inside(area).0);
+        let (width, _) = inside(area);
+        let lines = alerts::view::stand_alone(app, &guide.subject, width);
         let title = format!("alert {}", clean(&guide.subject.key.name));
         guide.scrolls = draw_pane(
             frame,
@@ -98,7 +99,8 @@ fn draw_faulty(
         });
         if guide.shows_step && let Some((offset, step)) = offset.as_deref_mut().zip(step) {
             // The lower half has room for the result of a check.
-            *offset = step.saturating_sub(inside(area).1 / 2);
+            let (_, height) = inside(area);
+            *offset = step.saturating_sub(height / 2);
         }
         draw_pane(frame, area, app, &title, lines, offset, scrolls_with)
     };
@@ -138,7 +140,8 @@ fn draw_causes(
     diagnosis: &Diagnosis,
 ) -> Rect {
     let theme = &app.theme;
-    let (lines, chosen) = causes(theme, guide, diagnosis, inside(area).0);
+    let (width, _) = inside(area);
+    let (lines, chosen) = causes(theme, guide, diagnosis, width);
     let max_lines = CAUSE_LINES.max(usize::from(area.height) / 5);
     let room = lines.len().min(max_lines);
     let height = u16::try_from(room + 2).unwrap_or(u16::MAX);

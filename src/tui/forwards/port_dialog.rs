@@ -52,7 +52,8 @@ impl PortDialog {
     pub(crate) fn insert(&mut self, text: &str) {
         let room = MAX_TYPED.saturating_sub(self.typed.len());
         let printable = text.chars().filter(|c| !c.is_control());
-        let at = self.caret.split(&self.typed).0.len();
+        let (before, _) = self.caret.split(&self.typed);
+        let at = before.len();
         self.typed
             .insert_str(at, &String::from_iter(printable.take(room)));
     }

@@ -113,9 +113,10 @@ pub(crate) fn key(app: &mut App, key: KeyEvent, mut dialog: Box<SnoozeDialog>) {
         KeyCode::Esc => return,
         KeyCode::Tab => dialog.duration = (dialog.duration + 1) % DURATIONS.len(),
         code if code == KeyCode::Enter || submits(app, &mut dialog.reason, key) => {
+            let (_, duration) = DURATIONS[dialog.duration];
             match dialog.reason.line().trim() {
                 "" => app.notify("type a reason"),
-                reason => return set(app, &dialog.id, reason, DURATIONS[dialog.duration].1),
+                reason => return set(app, &dialog.id, reason, duration),
             }
         }
         _ => {}
@@ -124,13 +125,9 @@ pub(crate) fn key(app: &mut App, key: KeyEvent, mut dialog: Box<SnoozeDialog>) {
 }
 
 pub(crate) fn lines(app: &App, dialog: &SnoozeDialog, room: usize) -> Vec<Line<'static>> {
-    let (theme, question) = (
-        &app.theme,
-        format!(
-            "Snooze it {}, or until it gets worse. Reason?",
-            DURATIONS[dialog.duration].0
-        ),
-    );
+    let theme = &app.theme;
+    let (how_long, _) = DURATIONS[dialog.duration];
+    let question = format!("Snooze it {how_long}, or until it gets worse. Reason?");
     [
         paragraph(&dialog.title, theme.text(), room),
         vec![Line::default()],

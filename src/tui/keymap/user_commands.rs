@@ -59,7 +59,7 @@ impl Keymap {
         let taken = bound
             .iter()
             .position(|(scope, _)| scope.overlaps(KeyScope::Lists));
-        let displaced = taken.map(|at| bound.remove(at).1);
+        let displaced = taken.map(|at| bound.remove(at)).map(|(_, act)| act);
         if let Some(binding) = BINDINGS.iter().find(|other| Some(other.act) == displaced) {
             if changes
                 .keys()

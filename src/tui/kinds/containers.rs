@@ -112,7 +112,10 @@ pub(super) static CONTAINERS: TableSpec<PodContainer> = TableSpec {
         usage::memory_of_request().rank(2),
     ],
     each: |source, _, row| source.containers.iter().for_each(row),
-    level: |_, row| row.state().1,
+    level: |_, row| {
+    let (_, level) = row.state();
+    level
+    },
     cacheable: true,
     worst_first: true,
     accessors: RowAccessors {

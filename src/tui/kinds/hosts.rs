@@ -164,7 +164,8 @@ fn memory_used<'a>(source: &TableData<'a>, host: &'a Host) -> Cell<'a> {
 fn workloads<'a>(source: &TableData<'a>, host: &'a Host) -> Cell<'a> {
     match host {
         Host::Node(node) => nodes::of_pods(source, node, |capacity| {
-            Cell::number(format!("{} pods", capacity.pods.0), capacity.pods.0 as f64)
+            let pods = capacity.pods.current;
+            Cell::number(format!("{pods} pods"), pods as f64)
         }),
         Host::Pve(state, at) => {
             let name = &state.nodes[*at].name;
@@ -238,7 +239,10 @@ pub(super) static HOSTS: TableSpec<Host> = TableSpec {
         .detail("kernel"),
     ],
     each: |source, _, row| Host::each(source, row),
-    level: |source, host| state(source, host).1,
+    level: |source, host| {
+    let (_, level) = state(source, host);
+    level
+    },
     cacheable: false,
     worst_first: true,
     accessors: RowAccessors {

@@ -23,7 +23,8 @@ fn summary(listed: &ListedRecord) -> (&str, &str) {
 }
 
 fn level(listed: &ListedRecord) -> Level {
-    match summary(listed).0 {
+    let (result, _) = summary(listed);
+    match result {
         "done" | "glass" | "note" => Level::Ok,
         "failed" => Level::Critical,
         _ => Level::Warning,
@@ -38,7 +39,8 @@ pub(super) static RECORDS: TableSpec<ListedRecord> = TableSpec {
         })
         .between(16, 16),
         ColumnSpec::<ListedRecord>::new("RESULT", |_, listed| {
-            Cell::text(summary(listed).0).level(level(listed))
+            let (result, _) = summary(listed);
+            Cell::text(result).level(level(listed))
         })
         .between(7, 14),
         ColumnSpec::<ListedRecord>::name("CHANGE", |_, listed| {

@@ -104,10 +104,7 @@ pub(super) static NODES: TableSpec<Node> = TableSpec {
         .detail("memory used"),
         ColumnSpec::<Node>::number("PODS", |source, node| {
             of_pods(source, node, |capacity| {
-                Cell::number(
-                    format!("{}/{}", capacity.pods.0, capacity.pods.1),
-                    capacity.pods.0 as f64,
-                )
+                Cell::number(capacity.pods.to_string(), capacity.pods.current as f64)
             })
         })
         .rank(1)
@@ -180,7 +177,8 @@ pub(super) static NODES: TableSpec<Node> = TableSpec {
         let capacity = node_capacity(source, node);
         let request_level =
             capacity.map_or(Level::Ok, |capacity| capacity.level.min(Level::Warning));
-        state(node).1.max(request_level)
+        let (_, level) = state(node);
+        level.max(request_level)
     },
     cacheable: false,
     worst_first: true,

@@ -151,7 +151,8 @@ pub(super) static CLAIMS: TableSpec<Claim> = TableSpec {
     each: |source, _, row| source.inventory.claims.iter().for_each(row),
     level: |source, claim| {
         let trend = claim_forecast(source, claim).map(|forecast| forecast.level());
-        let level = claim_level(source.inventory, claim).max(fill(source, claim).1);
+        let (_, fill_level) = fill(source, claim);
+        let level = claim_level(source.inventory, claim).max(fill_level);
         level.max(trend.unwrap_or_default())
     },
     cacheable: false,

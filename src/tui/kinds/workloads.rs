@@ -111,7 +111,10 @@ pub(super) static JOBS: TableSpec<Job> = TableSpec {
         labels(),
     ],
     each: |source, _, row| source.inventory.jobs.iter().for_each(row),
-    level: |_, job| job_state(job).1,
+    level: |_, job| {
+    let (_, level) = job_state(job);
+    level
+    },
     cacheable: true,
     worst_first: true,
     accessors: RowAccessors::of_object(|job| object_ref("Job", job)),

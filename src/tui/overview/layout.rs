@@ -22,7 +22,8 @@ const TWO_COLUMN_WIDTH: u16 = 110;
 /// Below this height there is only one column.
 const TWO_COLUMN_HEIGHT: u16 = 24;
 /// Below this size only the focused pane is drawn whole.
-const MIN_GRID: (u16, u16) = (70, 15);
+const MIN_GRID_WIDTH: u16 = 70;
+const MIN_GRID_HEIGHT: u16 = 15;
 /// Minimum height of a pane, including its border.
 const MIN_PANE_HEIGHT: u16 = 3;
 /// The height up to which the nodes get all that they need: that of four nodes.
@@ -38,7 +39,7 @@ type PaneAreas = Vec<PaneArea>;
 /// Draws all panes and returns their positions. The places depend on the size of the screen and on the systems, never on their state.
 pub(in crate::tui) fn overview(frame: &mut Frame<'_>, area: Rect, app: &App) -> PaneAreas {
     let shown = shown_panes(app);
-    if area.width < MIN_GRID.0 || area.height < MIN_GRID.1 {
+    if area.width < MIN_GRID_WIDTH || area.height < MIN_GRID_HEIGHT {
         return stacked(frame, area, app);
     }
     let mut draw = |area, rows: &[&[usize]]| {

@@ -124,15 +124,12 @@ pub(super) fn pane(app: &App, width: u16, limit: usize) -> Pane {
     let history = sparklines(app, name, columns.start(), columns.bar.into());
     let spare = history.len();
     lines.extend(history);
+    let (ready, _) = app.derived.totals.cluster.ready;
     Pane {
         title: titled(
             &capitalized(&noun),
             freshness,
-            &format!(
-                "{}/{} ready",
-                app.derived.totals.cluster.ready.0,
-                nodes.len()
-            ),
+            &format!("{ready}/{} ready", nodes.len()),
         ),
         mark: fresh_mark(freshness, app.now),
         brief: brief(app, &pending),
@@ -151,7 +148,8 @@ fn brief(app: &App, pending: &Upgrades) -> Vec<Span<'static>> {
             .totals
             .nodes
             .iter()
-            .map(|node| node_status(app, node).0),
+            .map(|node| node_status(app, node))
+            .map(|(level, _)| level),
     );
     if !app.derived.totals.nodes.is_empty() {
         let summary = match app.derived.totals.uncounted_pods {
@@ -247,8 +245,7 @@ fn line(app: &App, node: &NodeCapacity, columns: &Columns) -> PaneLine {
         spans.extend(share(app, &node.cpu, columns.bar));
         spans.push(Span::raw("  "));
         spans.extend(share(app, &node.memory, columns.bar));
-        let (pods, max_pods) = node.pods;
-        let full = Level::of(ratio(pods, max_pods), 0.9, 0.95);
+        let full = Level::of(ratio(node.pods.current, node.pods.max), 0.9, 0.95);
         let text = pad(&pod_count(node), columns.pods, true);
         spans.push(Span::styled(text, theme.level(full)));
     }
@@ -258,7 +255,7 @@ fn line(app: &App, node: &NodeCapacity, columns: &Columns) -> PaneLine {
 }
 
 fn pod_count(node: &NodeCapacity) -> String {
-    format!("{}/{}", node.pods.0, node.pods.1)
+    node.pods.to_string()
 }
 
 /// Renders the condition of a node on a line of its own, for a pane without room beside it.

@@ -129,7 +129,8 @@ fn mark(app: &App, line: &MorningLine) -> (&'static str, Style) {
         LineKind::Recovered | LineKind::Succeeded => Level::Ok,
         LineKind::Recovering | LineKind::Ended | LineKind::Unknown => Level::Off,
     };
-    (line.kind.symbol(), app.theme.symbol(level).1)
+    let (_, style) = app.theme.symbol(level);
+    (line.kind.symbol(), style)
 }
 
 /// Sums up the morning in one row, for a pane in which the open incidents leave no room for it.

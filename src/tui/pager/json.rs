@@ -120,7 +120,8 @@ fn take(
 ) -> Option<String> {
     let (at, text) = keys.iter().find_map(|key| {
         let at = fields.iter().position(|(name, _)| name == key)?;
-        Some((at, read(&fields[at].1)?))
+        let (_, value) = &fields[at];
+        Some((at, read(value)?))
     })?;
     fields.remove(at);
     Some(text)

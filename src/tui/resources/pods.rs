@@ -129,9 +129,10 @@ fn controller_of(inventory: &Inventory, object: &ObjectRef) -> Option<ObjectRef>
         };
         return Some(ObjectRef::at(owner.kind.clone(), &key));
     }
+    let stem = name.rsplit_once('-').map(|(stem, _)| stem);
     let (kind, name) = match &*object.kind {
-        "ReplicaSet" => ("Deployment", name.rsplit_once('-')?.0),
-        "Job" => ("CronJob", name.rsplit_once('-')?.0),
+        "ReplicaSet" => ("Deployment", stem?),
+        "Job" => ("CronJob", stem?),
         "VirtualMachineInstance" => ("VirtualMachine", &**name),
         _ => return None,
     };

@@ -150,7 +150,7 @@ impl TableScreen {
     /// Replaces the list with one that has other columns.
     pub(super) fn replace_list(&mut self, list: Box<dyn Listing>) {
         self.list = list;
-        self.filter = Filter::parse(&self.filter.text, &self.columns()).0;
+        (self.filter, _) = Filter::parse(&self.filter.text, &self.columns());
         self.built_from = None;
         self.invalidate_rows();
     }

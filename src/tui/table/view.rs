@@ -32,7 +32,8 @@ use crate::{
 /// Minimum screen width for showing the details beside a table that leaves room for them.
 const SIDE_BY_SIDE_WIDTH: u16 = 140;
 /// Minimum and maximum width of the details beside a table.
-const DETAIL_WIDTH: (u16, u16) = (56, 90);
+const MIN_DETAIL_WIDTH: u16 = 56;
+const MAX_DETAIL_WIDTH: u16 = 90;
 /// Minimum screen height for showing the details below the table instead. It applies to the whole
 /// screen, so that a banner shrinks the details but does not hide them.
 const STACKED_HEIGHT: u16 = 39;
@@ -100,8 +101,8 @@ const fn has_details(view: TableId) -> bool {
 /// Splits the area between a table that needs `needed` cells and `rows` rows, and the details if
 /// they fit.
 fn split_area(area: Rect, is_tall: bool, needed: u16, rows: usize) -> (Rect, Option<Rect>) {
-    let beside = area.width.saturating_sub(needed).min(DETAIL_WIDTH.1);
-    if area.width >= SIDE_BY_SIDE_WIDTH && beside >= DETAIL_WIDTH.0 {
+    let beside = area.width.saturating_sub(needed).min(MAX_DETAIL_WIDTH);
+    if area.width >= SIDE_BY_SIDE_WIDTH && beside >= MIN_DETAIL_WIDTH {
         let [main, side] =
             Layout::horizontal([Constraint::Min(1), Constraint::Length(beside)]).areas(area);
         (main, Some(side))

@@ -77,9 +77,9 @@ impl Syntax {
                     Error::Query(err)
                 }
             })?;
-            let key_end = key.location.byte_span.1;
+            let (key_start, key_end) = key.location.byte_span;
             let colon = self.text()[key_end..].trim_start().strip_prefix(':');
-            entry = key.location.byte_span.0;
+            entry = key_start;
             head = colon.map_or(key_end, |rest| self.text().len() - rest.len());
             start = self.next_token(head);
         } else {
@@ -94,7 +94,10 @@ impl Syntax {
                 let mut words = self.text()[start..].split([' ', '\t', '\r', '\n', ',', ']', '}']);
                 (start, start + words.next().map_or(0, str::len))
             }
-            Some(value) => (start, self.content_end(value.location.byte_span.1)),
+            Some(value) => {
+            let (_, end) = value.location.byte_span;
+            (start, self.content_end(end))
+            }
         };
         Ok(Node {
             entry,

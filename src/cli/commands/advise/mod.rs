@@ -175,7 +175,8 @@ fn advise(
         answers.extend(derived);
     }
     let outcome = loop {
-        let (question, problem) = match walk(tree, &answers).1 {
+        let (_, position) = walk(tree, &answers);
+        let (question, problem) = match position {
             Some(TreePosition::End(outcome)) => break outcome,
             Some(TreePosition::Wrong(question, given)) => {
                 (question, format!("`{given}` is not a valid answer. "))
@@ -220,9 +221,10 @@ fn advise(
             "{EXAMPLE_IMAGE}: the image, with its port and probes"
         ));
     }
+    let (path, _) = walk(tree, &answers);
     let advice = Advice {
         tree,
-        path: walk(tree, &answers).0,
+        path,
         known: facts,
         outcome,
         title: fill(&outcome.title, &placeholders),

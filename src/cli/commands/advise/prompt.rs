@@ -58,7 +58,8 @@ pub(super) fn question(question: &Question) -> Option<String> {
     };
     drop(raw);
     complain!("\n");
-    Some(question.answers.get(selected?)?.0.clone())
+    let (answer, _) = question.answers.get(selected?)?;
+    Some(answer.clone())
 }
 
 fn press(question: &Question, cursor: usize, key: KeyEvent) -> KeyOutcome {

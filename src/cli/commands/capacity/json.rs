@@ -38,8 +38,8 @@ fn node(node: &NodeCapacity) -> Value {
         "link_gbit": (node.link_gbit > 0).then_some(node.link_gbit),
         "cpu": cpu(&node.cpu),
         "memory": memory(&node.memory),
-        "pods": node.pods.0,
-        "pods_max": node.pods.1,
+        "pods": node.pods.current,
+        "pods_max": node.pods.max,
         "pods_without_memory_limit": node.unbounded,
         "level": node.level.as_str(),
     })
@@ -49,8 +49,8 @@ fn cluster(cluster: &Cluster) -> Value {
     json!({
         "cpu": cpu(&cluster.cpu),
         "memory": memory(&cluster.memory),
-        "pods": cluster.pods.0,
-        "pods_max": cluster.pods.1,
+        "pods": cluster.pods.current,
+        "pods_max": cluster.pods.max,
         "level": cluster.level.as_str(),
     })
 }

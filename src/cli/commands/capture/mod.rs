@@ -98,9 +98,10 @@ pub(crate) async fn run(args: &CaptureArgs, ctx: &Ctx, secrets: &SecretAccess) -
         let logs = write_logs(&mut output, std::mem::take(&mut snapshot.logs))?;
         let (mut kinds, mut missing) = (0, 0);
         if let Some(reader) = &reader {
-            let watched = write_objects(&mut output, &snapshot, reader).await?;
-            let others = write_other_kinds(&mut output, &snapshot, reader).await?;
-            (kinds, missing) = (watched.0 + others.0, watched.1 + others.1);
+            (kinds, missing) = write_objects(&mut output, &snapshot, reader).await?;
+            let (other_kinds, others_missing) = write_other_kinds(&mut output, &snapshot, reader).await?;
+            kinds += other_kinds;
+            missing += others_missing;
             let usage = write_usage(&mut output, &snapshot, reader);
             snapshot
                 .wait_line()

@@ -152,7 +152,8 @@ pub(super) fn offer_hook(setup: &mut Setup) -> Result<(), InitError> {
         .map(|(_, folder)| folder)
         .chain(&checkouts.current);
     let roots: BTreeSet<PathBuf> = folders
-        .filter_map(|folder| Some(clone_of(folder, &urls).ok()??.0.root().to_owned()))
+        .filter_map(|folder| clone_of(folder, &urls).ok()?)
+        .map(|(checkout, _)| checkout.root().to_owned())
         .collect();
     if !roots.is_empty() {
         heading("Pushes");

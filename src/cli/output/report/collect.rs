@@ -321,8 +321,8 @@ fn node_line(node: &capacity::NodeCapacity) -> NodeLine {
         memory_requested: node.memory.requested.value(),
         memory_used: node.memory.used.map(crate::domain::Quantity::value),
         memory_allocatable: node.memory.allocatable.value(),
-        pods: node.pods.0,
-        pods_max: node.pods.1,
+        pods: node.pods.current,
+        pods_max: node.pods.max,
     }
 }
 

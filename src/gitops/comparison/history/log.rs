@@ -210,7 +210,8 @@ impl AppHistory {
 
     /// Returns the last commit that was synced and the head, if a commit between them has changed its files.
     pub(crate) fn since_last_sync(&self) -> Result<Option<BeforeAfter<String>>, SourceError> {
-        let newest = self.commits()?.0.into_iter().next();
+        let (commits, _) = self.commits()?;
+        let newest = commits.into_iter().next();
         Ok(match (newest, self.last_synced()) {
             (Some(newest), Some(synced)) if self.is_unsynced(&newest) => {
                 Some(BeforeAfter::new(synced, self.head.clone()))
@@ -221,10 +222,10 @@ impl AppHistory {
 
     /// Returns when a commit reached the cluster or, if Argo CD does not tell, when it was made.
     pub(crate) fn deployed_at(&self, commit: &LoggedCommit) -> Time {
-        let syncs = self.syncs();
-        match syncs.iter().position(|(id, _)| self.is_in(&commit.id, id)) {
+        let mut syncs = self.syncs().into_iter().enumerate();
+        match syncs.find(|(_, (id, _))| self.is_in(&commit.id, id)) {
             // The oldest sync on record also has all that earlier ones brought.
-            Some(at) if at > 0 || syncs[at].0 == commit.id => syncs[at].1.unwrap_or(commit.at),
+            Some((at, (id, synced))) if at > 0 || id == commit.id => synced.unwrap_or(commit.at),
             _ => commit.at,
         }
     }
@@ -339,7 +340,8 @@ impl AppHistory {
                 .cloned()
         };
         let current = declared(self.build_at(&self.head.clone())?).unwrap_or_default();
-        for commit in self.commits()?.0 {
+        let (commits, _) = self.commits()?;
+        for commit in commits {
             let Some(earlier) = declared(self.build_at(&commit.parent)?) else {
                 continue;
             };

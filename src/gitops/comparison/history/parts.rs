@@ -116,7 +116,7 @@ fn key<'a>(pieces: &[&'a str]) -> Option<&'a str> {
     let first = pieces
         .first()
         .filter(|first| !first.starts_with(SEPARATOR))?;
-    Some(first.split_once([':', '='])?.0)
+    first.split_once([':', '=']).map(|(key, _)| key)
 }
 
 /// Pairs the entries of a difference by their keys. Any other entry is removed or added by itself.

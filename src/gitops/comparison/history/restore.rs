@@ -98,9 +98,14 @@ impl Restoration<'_> {
         parts.filter(|(_, part)| part.differs())
     }
 
+    fn part_mut(&mut self, (file, at): PartIndex) -> &mut Part {
+    let (_, own) = &mut self.files[file];
+    &mut own.parts[at]
+    }
+
     fn set(&mut self, parts: &[PartIndex], is_restored: bool) {
-        for (file, at) in parts {
-            self.files[*file].1.parts[*at].is_restored = is_restored;
+        for index in parts {
+            self.part_mut(*index).is_restored = is_restored;
         }
     }
 
@@ -190,8 +195,8 @@ impl Restoration<'_> {
         for (from, object) in wanted(true) {
             if let Some(at) = added.iter().position(|(_, other)| *other == object) {
                 let (to, _) = added.remove(at);
-                let earlier = std::mem::take(&mut self.files[from.0].1.parts[from.1].earlier);
-                self.files[to.0].1.parts[to.1].earlier = earlier;
+                let earlier = std::mem::take(&mut self.part_mut(from).earlier);
+                self.part_mut(to).earlier = earlier;
             }
         }
     }
@@ -254,11 +259,12 @@ impl AppHistory {
         let of_commit = parts_of_commit(&restoration, &trees, by_field);
         let mut certain = Vec::new();
         let mut suspects = Vec::new();
-        for (index, part) in restoration.changed_parts() {
+        for (index @ (file, _), part) in restoration.changed_parts() {
             let is_of_commit = of_commit.contains_key(&index);
             let is_unchanged_since = of_commit.get(&index) == Some(&true);
+            let (_, own) = &restoration.files[file];
             // A new file does no harm once nothing lists it.
-            let is_new = restoration.files[index.0].1.is_new();
+            let is_new = own.is_new();
             if restoration.goal.wants(part) || fields.is_empty() && is_unchanged_since && !is_new {
                 certain.push(index);
             } else if is_of_commit && part.object.is_none() {
@@ -362,7 +368,8 @@ fn parts_of_commit(
         .map(|(name, _)| FileParts::new(trees.before.read(name), trees.after.read(name), by_field));
     let files: Vec<FileParts> = files.collect();
     let parts = restoration.changed_parts().filter_map(|(index, part)| {
-        let own = files[index.0].parts.iter().find(|own| part.is_like(own))?;
+        let (file, _) = index;
+        let own = files[file].parts.iter().find(|own| part.is_like(own))?;
         Some((index, own.current == part.current))
     });
     parts.collect()
@@ -377,7 +384,8 @@ fn later_files(
     let later =
         parts.filter(|(index, part)| part.is_restored && of_commit.get(index) != Some(&true));
     later
-        .map(|((file, _), _)| restoration.files[file].0.clone())
+        .map(|((file, _), _)| &restoration.files[file])
+        .map(|(name, _)| name.clone())
         .collect()
 }
 

@@ -10,7 +10,7 @@ use std::{
 
 use crate::gitops::repository::blobs::Blobs;
 use crate::{
-    domain::repo_path::{inside, split},
+    domain::repo_path::{inside, parent},
     gitops::repository::git::{self, GitError},
 };
 
@@ -169,7 +169,7 @@ impl VersionFiles {
             let next = match &*part {
                 "" | "." => continue,
                 ".." if resolved.is_empty() => return Ok(None),
-                ".." => split(&resolved).0.to_owned(),
+                ".." => parent(&resolved).to_owned(),
                 name if resolved.is_empty() => name.to_owned(),
                 name => format!("{resolved}/{name}"),
             };

@@ -95,7 +95,8 @@ impl<'a> SccRefusal<'a> {
             .split("must be in the ranges: [")
             .skip(1)
             .filter_map(|rest| {
-                let (first, last) = rest.split_once(']')?.0.split_once(", ")?;
+                let (range, _) = rest.split_once(']')?;
+                let (first, last) = range.split_once(", ")?;
                 Some(first.parse().ok()?..=last.parse().ok()?)
             });
         ranges.max_by_key(|range: &RangeInclusive<i64>| *range.start())

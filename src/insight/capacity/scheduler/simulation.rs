@@ -136,7 +136,8 @@ impl<'s, 'a> Simulation<'s, 'a> {
         topology.count(
             placed
                 .iter()
-                .map(|(at, relation)| (relation, self.placed[*at].1)),
+                .map(|(at, relation)| (relation, &self.placed[*at]))
+                .map(|(relation, (_, node))| (relation, *node)),
             1,
         );
         topology

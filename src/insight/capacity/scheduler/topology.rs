@@ -116,7 +116,8 @@ includes(at).then_some(domain)
     {
         for (relation, node) in pods {
             if let Some(port) = relation.port {
-                self.ports.entry(node).or_insert((port, 0)).1 += change;
+                let (_, users) = self.ports.entry(node).or_insert((port, 0));
+                *users += change;
             }
             for key in &relation.apart {
                 if let Some(domain) = self.snapshot.domain(node, key) {

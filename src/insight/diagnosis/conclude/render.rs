@@ -112,7 +112,8 @@ pub(crate) fn distinct(all: Vec<Evidence>) -> Vec<Evidence> {
 /// Returns why the API server has refused a pod. A controller gives each attempt another name.
 fn refusal(evidence: &Evidence) -> Option<(&ObjectRef, &str)> {
     let (_, rest) = evidence.quote.split_once("Error creating: pods \"")?;
-    Some((&evidence.object, rest.split_once("\" is forbidden: ")?.1))
+    let (_, reason) = rest.split_once("\" is forbidden: ")?;
+    Some((&evidence.object, reason))
 }
 
 /// Whether two lines differ only in their digits, such as a timestamp.

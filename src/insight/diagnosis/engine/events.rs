@@ -142,7 +142,8 @@ pub(crate) fn is_resolved(event: &Event, events: &[&Arc<Event>]) -> bool {
 
 /// Returns the volume that an event names.
 pub(crate) fn volume_in(event: &Event) -> Option<&str> {
-    event.message.split_once("volume \"")?.1.split('"').next()
+    let (_, rest) = event.message.split_once("volume \"")?;
+    rest.split('"').next()
 }
 
 /// Returns the other errors of the operation that an event is about.

@@ -136,7 +136,8 @@ impl Signal {
             // A decoded message has other positions than the record that is quoted.
             if text.len() < self.text.len() {
                 for (hit, _) in &mut found {
-                    let phrase = &text[hit.telling.0..hit.telling.1];
+                    let (from, to) = hit.telling;
+                    let phrase = &text[from..to];
                     let start = self.text.find(phrase);
                     hit.telling = start.map_or((0, 0), |start| (start, start + phrase.len()));
                 }

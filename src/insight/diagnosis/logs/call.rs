@@ -118,7 +118,7 @@ pub(crate) struct FailedCall {
 
 impl FailedCall {
     pub(crate) fn parse(error: &ErrorText) -> Self {
-        let own = line::role_and_status(&error.text).1;
+        let (_, own) = line::role_and_status(&error.text);
         let status = own.or_else(|| error.text[STATUS.groups(&error.text).next()?].parse().ok());
         let fault = match (own, Fault::of(error), status) {
             (Some(502..=504), ..) => Fault::Gateway,

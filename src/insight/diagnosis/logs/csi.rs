@@ -66,7 +66,8 @@ pub(crate) struct VolumeError {
 
 fn operation_in(line: &str) -> Option<Operation> {
     let mut methods = METHODS.iter();
-    Some(methods.find(|(name, _)| line.contains(name))?.1)
+    let (_, operation) = methods.find(|(name, _)| line.contains(name))?;
+    Some(*operation)
 }
 
 fn volume_in(line: &str) -> Option<&str> {

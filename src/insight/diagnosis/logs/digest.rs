@@ -310,7 +310,7 @@ impl Reader<'_> {
         let from = self.log.lines.len().saturating_sub(FATAL_LINES);
         let lines = self.log.lines[from..].iter();
         let lines: Vec<_> = lines.map(|line| (line.text, line.role)).collect();
-        let found = fatal::find(&lines).filter(|found| lines[found.start].1 != Role::Frame);
+        let found = fatal::find(&lines).filter(|found| !matches!(lines[found.start], (_, Role::Frame)));
         let outlived = match &found {
             Some(found) => work::outlived_before(&lines, found.start),
             None => work::outlived(&lines),

@@ -64,7 +64,8 @@ pub(crate) enum Role {
 
 /// Returns the role of a line, without considering its neighbors.
 pub(crate) fn role(line: &str) -> Role {
-    role_and_status(line).0
+    let (role, _) = role_and_status(line);
+    role
 }
 
 /// Returns the role of a line, and its HTTP status if it is from an access log.

@@ -152,7 +152,8 @@ fn first_digit(bytes: &[u8]) -> Option<usize> {
 
 /// Returns the hash of the shape that [`Log::new`] gives a line.
 pub(super) fn shape_hash(line: &str) -> u64 {
-    shape_of(truncated(split_timestamp(line).1.trim_ascii_end()))
+    let (_, text) = split_timestamp(line);
+    shape_of(truncated(text.trim_ascii_end()))
 }
 
 /// Hashes a line without its words that have digits, except for those that can change its meaning.

@@ -53,7 +53,8 @@ impl Mentions {
 
     /// Returns a value that changes with the logs that mention the name with this hash.
     pub(crate) fn version_of(&self, hash: u64) -> u64 {
-        let versions = self.positions(hash).map(|(log, _)| self.logs[log].1);
+        let logs = self.positions(hash).map(|(log, _)| &self.logs[log]);
+        let versions = logs.map(|(_, version, _)| *version);
         versions.fold(0, u64::wrapping_add)
     }
 

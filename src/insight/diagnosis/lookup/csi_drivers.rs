@@ -219,7 +219,7 @@ fn search_provisioners(cx: &Context<'_>, driver: &str) -> Vec<Arc<Workload>> {
     if found.is_empty() {
         return only_stopped_provisioner(cx, driver).into_iter().collect();
     }
-    found.compact_sort_by(|a, b| b.0.cmp(&a.0).then_with(|| a.1.meta.key.cmp(&b.1.meta.key)));
+    found.compact_sort_by(|(a_score, a), (b_score, b)| b_score.cmp(a_score).then_with(|| a.meta.key.cmp(&b.meta.key)));
     let best = found.first().map_or(0, |(score, _)| *score);
     found
         .into_iter()

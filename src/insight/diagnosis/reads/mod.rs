@@ -190,10 +190,8 @@ fn permissions(diagnosis: &Diagnosis) -> Vec<DetailKey> {
 
 /// Returns the name of a namespace that follows `lead`, with or without quotes.
 fn name_after(text: &str, lead: &str) -> Option<Text> {
-    let rest = text
-        .split_once(lead)?
-        .1
-        .trim_start_matches(['\\', '"', '\'']);
+    let (_, rest) = text.split_once(lead)?;
+    let rest = rest.trim_start_matches(['\\', '"', '\'']);
     let is_end = |c: char| !(c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-');
     rest.split(is_end).next().map(Text::from)
 }

@@ -45,7 +45,10 @@ pub(super) fn check_all(
     let (mut is_known, mut captured) = (true, Facts::new());
     for condition in conditions {
         match value(&condition.fact) {
-            Some(value) => captured.extend(condition.expression.find(&value)?.1),
+            Some(value) => {
+            let (_, facts) = condition.expression.find(&value)?;
+            captured.extend(facts);
+            }
             None => is_known = false,
         }
     }

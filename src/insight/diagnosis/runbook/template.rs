@@ -9,7 +9,8 @@ pub type Facts = BTreeMap<String, String>;
 /// is unknown. An unknown fact without a fallback becomes `<name>`.
 #[must_use]
 pub fn fill(template: &str, facts: &Facts) -> String {
-    substitute(template, facts, |_, _, value| value.into(), |_, _| true).0
+    let (line, _) = substitute(template, facts, |_, _, value| value.into(), |_, _| true);
+    line
 }
 
 /// Like [`fill`], but returns `None` if a fact is unknown.

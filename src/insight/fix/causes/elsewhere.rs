@@ -107,7 +107,7 @@ pub(super) fn storage_server(input: &FixInput<'_>, cause: &Cause) -> String {
     let mut servers: Vec<&str> = claims
         .filter_map(|claim| {
             let volume = inventory.volumes.find("", &claim.volume);
-            let of_volume = volume.and_then(|volume| Some(volume.backend.nfs()?.0));
+            let of_volume = volume.and_then(|volume| volume.backend.nfs()).map(|(server, _)| server);
             let of_class = || Some(&*input.profile.storage.get(&**claim.class_name()?)?.server);
             of_volume.or_else(of_class).filter(|name| !name.is_empty())
         })

@@ -183,8 +183,10 @@ fn guess(input: &FixInput<'_>, limit: Quantity) -> (Quantity, String) {
     let sizes = sizes.filter_map(|(name, size)| Some((size.memory_limit.parse().ok()?, name)));
     let sizes: Vec<(Quantity, &String)> = sizes.collect();
     // Sizes can be far apart. Only the smallest may be more than four times the limit.
-    let is_near =
-        |size: &&(Quantity, &String)| size.0 <= limit.times(4) || sizes.iter().min() == Some(*size);
+    let is_near = |found: &&(Quantity, &String)| {
+    let (size, _) = found;
+    *size <= limit.times(4) || sizes.iter().min() == Some(*found)
+    };
     match sizes
         .iter()
         .filter(|(size, _)| *size >= doubled)

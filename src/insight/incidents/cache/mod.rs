@@ -98,8 +98,10 @@ struct NewSweep {
 #[derive(Debug)]
 struct CachedLosses {
     losses: BTreeMap<Text, LossOutcome>,
-    /// The inventory's change counters: for what scheduling may read, and for cluster-scoped ones.
-    versions: (u64, u64),
+    /// The inventory's change counter for what scheduling may read.
+    changes: u64,
+    /// The inventory's change counter for cluster-scoped objects.
+    shared_changes: u64,
     at: Time,
 }
 
@@ -309,7 +311,8 @@ impl Cache {
         let diagnose = |case: &DiagnosisInput<'_>| {
             diagnose_sharing(case, subject, &self.memo, Keep::All, Description::Full)
         };
-        Recording::new(case).run(diagnose).0
+        let (conclusion, _) = Recording::new(case).run(diagnose);
+        conclusion
     }
 
     /// Checks every object in the namespaces that changed. Returns the objects that need their own
@@ -403,19 +406,18 @@ impl Cache {
     /// pod.
     pub(super) fn losses(&mut self, case: &DiagnosisInput<'_>) -> BTreeMap<Text, LossOutcome> {
         let may_matter = |kind| !matches!(kind, Some(Kind::Event | Kind::App));
-        let versions = (
-            case.inventory.changes_of(may_matter),
-            case.inventory.shared_changes(),
-        );
+        let changes = case.inventory.changes_of(may_matter);
+        let shared_changes = case.inventory.shared_changes();
         let is_valid = |cached: &CachedLosses| {
             let age = case.now.duration_since(cached.at).as_secs();
             let is_recent = (0..recompute_delay(case.inventory)).contains(&age);
-            cached.versions == versions || is_recent && cached.versions.1 == versions.1
+            cached.shared_changes == shared_changes && (is_recent || cached.changes == changes)
         };
         let cached = self.losses.take().filter(is_valid);
         let cached = cached.unwrap_or_else(|| CachedLosses {
             losses: scan_losses(case.inventory),
-            versions,
+            changes,
+            shared_changes,
             at: case.now,
         });
         self.losses.insert(cached).losses.clone()

@@ -21,7 +21,7 @@ use crate::{
         edit::{EditOp, FieldEdit, FieldPath, PathStep},
         group_of, join_truncated,
         json::{items, text},
-        repo_path::{is_within, split},
+        repo_path::{file_name, is_within, parent},
     },
     yaml,
 };
@@ -102,7 +102,7 @@ impl<'a> Conventions<'a> {
         let mut referable = BTreeMap::<&str, Vec<&str>>::new();
         for object in site.checkout {
             if !COMMON_KINDS.contains(&object.kind()) {
-                let names = referable.entry(split(&object.path).0).or_default();
+                let names = referable.entry(parent(&object.path)).or_default();
                 names.push(&object.name);
             }
         }
@@ -118,7 +118,7 @@ impl<'a> Conventions<'a> {
     pub(super) fn apply(&self, files: &mut [NewFile], notes: &mut Vec<String>) {
         let mut paths: Vec<String> = files.iter().map(|file| file.path.clone()).collect();
         for file in files {
-            let objects = yaml::documents(&file.text).0;
+            let objects = yaml::readable_documents(&file.text);
             for (index, object) in objects.iter().enumerate() {
                 let (models, has_kind) = self.models(object);
                 let follower = Follower {
@@ -165,7 +165,8 @@ if has_kind && objects.len() == 1 && let Some(name) = file_name(&models) && !pat
                 .collect()
         };
         let (mut near, mut beside) = (found.clone(), found.clone());
-        near.retain(|one| one.namespace == self.new.0);
+        let (namespace, _) = self.new;
+        near.retain(|one| one.namespace == namespace);
         beside.retain(|one| is_beside(one));
         let mut narrower = [near, beside].into_iter().map(models);
         let narrower = narrower.find(|group| applications(&examples(group)) > 1);
@@ -180,7 +181,7 @@ if has_kind && objects.len() == 1 && let Some(name) = file_name(&models) && !pat
                 names = names.also(old, host);
             }
         }
-        let beside = self.referable.get(split(&object.path).0);
+        let beside = self.referable.get(parent(&object.path));
         Model {
             manifest: &object.manifest,
             file: &object.origin,
@@ -200,7 +201,7 @@ pub(super) fn file_name(models: &[Model<'_>]) -> Option<String> {
     let files = models
         .iter()
         .filter_map(|model| model.file.split(',').next());
-    let names: Vec<Value> = files.map(|file| split(file).1.into()).collect();
+    let names: Vec<Value> = files.map(|file| file_name(file).into()).collect();
     let examples = names.iter().zip(models).map(|(value, model)| Example {
         value,
         names: &model.names,
@@ -226,7 +227,7 @@ impl Follower<'_> {
     /// Adds what the models share to a document of a file. Notes say what was taken, and which labels
     /// and annotations all of them have but could not be taken.
     pub(super) fn follow(&self, file: &mut String, document: usize, notes: &mut Vec<String>) {
-        let Some(mut object) = yaml::documents(file).0.into_iter().nth(document) else {
+        let Some(mut object) = yaml::readable_documents(file).into_iter().nth(document) else {
             return;
         };
         let kind = text(&object["kind"]).to_owned();
@@ -243,7 +244,7 @@ impl Follower<'_> {
 let Some(values) = parts(&all, |one| one.pointer(at)) else {
                 continue;
             };
-            let shared = self.comparison.shared(split(at).1, &values);
+            let shared = self.comparison.shared(file_name(at), &values);
             for (name, edit) in edits(&object, at, shared.unwrap_or_default()) {
                 let edited = yaml::edit::apply(file, document, std::slice::from_ref(&edit));
                 match (edited, edit.apply(&mut object)) {
@@ -312,7 +313,7 @@ fn edits(object: &Value, at: &str, shared: Value) -> Vec<(String, FieldEdit)> {
             let new = list.into_iter().filter(|item| !items(own).contains(item));
             let edits = new.map(|item| {
                 let (path, op) = (path.clone(), EditOp::Append(item));
-                (split(at).1.to_owned(), FieldEdit { path, op })
+                (file_name(at).to_owned(), FieldEdit { path, op })
             });
             edits.collect()
         }

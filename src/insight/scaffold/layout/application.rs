@@ -7,7 +7,7 @@ use crate::{
     domain::{
         Declared, DeclaredApp,
         json::text,
-        repo_path::{is_within, join, split},
+        repo_path::{is_within, join, parent, split},
     },
     insight::scaffold::{
         NewFile, Scaffold, ScaffoldError, Site, Syntax,
@@ -49,7 +49,7 @@ impl<'a> Peers<'a> {
         apps.retain(|app| !app.is_generated() && !is_root(site, app));
         apps.dedup_by(|a, b| (&a.by.path, &a.by.name) == (&b.by.path, &b.by.name));
         let directory_like = |app: &DeclaredApp<'_>| {
-            let directory = split(&app.by.path).0;
+            let directory = parent(&app.by.path);
             let mut own = own_names(app).into_iter();
             let own = own.find_map(|name| renamed(directory, &name, &destination.name));
             own.map_or_else(|| directory.to_owned(), |(_, directory)| directory)
@@ -81,7 +81,7 @@ impl<'a> Peers<'a> {
                 directory: usual,
             };
         };
-        let parent = split(&placement.shape.folder).0;
+        let parent = parent(&placement.shape.folder);
         let is_beside = |app: &DeclaredApp<'_>| {
             let directories = app.directories();
             directories.iter().any(|(dir, _)| is_within(parent, dir))
@@ -203,7 +203,7 @@ impl<'a> Peers<'a> {
         let mut listed = path;
         // Where each Application has a directory with its own kustomization, the new one gets one too.
         let is_own = |dir: &&String| {
-            peer.is_some_and(|peer| split(&peer.path).0 == *dir)
+            peer.is_some_and(|peer| parent(&peer.path) == *dir)
                 && *dir != directory
                 && kustomization_in(site, dir).is_some()
         };

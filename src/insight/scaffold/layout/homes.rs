@@ -8,7 +8,7 @@ use crate::{
         Declared, DeclaredApp, Documents,
         application_set::git_generators,
         json::{items, text},
-        repo_path::{is_within, split},
+        repo_path::{file_name, is_within, parent},
     },
     insight::scaffold::{
         Site,
@@ -214,7 +214,7 @@ fn members<'a>(
     });
     let member = |workload: &'a Declared| {
         let mut way: Vec<&str> = workload.trail.iter().map(String::as_str).collect();
-        let base = split(&workload.path).0;
+        let base = parent(&workload.path);
         way.push(base);
         let mut steps = way.iter().copied().enumerate().skip(1);
         let own = steps.find_map(|(at, dir)| Some((at, segment_naming(dir, &workload.name)?)));
@@ -276,7 +276,7 @@ fn of_patterns<'a>(site: Site<'a>, destination: &Destination) -> Vec<Neighbour<'
         });
         let shape = own.find_map(|(entry, _)| {
             let (folder, _) = renamed(entry, name, name)?;
-            let is_overlay = split(split(entry).0).1 == "overlays";
+            let is_overlay = file_name(parent(entry)) == "overlays";
             let base = format!("{folder}/base");
             Shape::like(
                 (entry, if is_overlay { &base } else { entry }),

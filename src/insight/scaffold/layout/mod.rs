@@ -28,7 +28,7 @@ use crate::{
     domain::{
         DeclaredApp, Documents,
         json::text,
-        repo_path::{is_within, join, relative, split},
+        repo_path::{is_within, join, parent, relative, split},
     },
     insight::advise::scalar,
     yaml,
@@ -92,7 +92,7 @@ impl Placement<'_> {
 
         if self.purpose != Purpose::Operator {
             let conventions =
-                Conventions::new(site, (namespace, name), split(&self.shape.folder).0);
+                Conventions::new(site, (namespace, name), parent(&self.shape.folder));
             conventions.apply(&mut scaffold.files, &mut scaffold.notes);
         }
         let patch = match label {
@@ -304,7 +304,7 @@ NamespaceIn::Base(files) => (None, (base != entry).then_some(namespace), files),
             .map(|file| (file.path.clone(), Vec::new()));
         let mut new: Documents = new.collect();
         let parameters = self.parameters.iter();
-        new.extend(parameters.map(|file| (file.path.clone(), yaml::documents(&file.text).0)));
+        new.extend(parameters.map(|file| (file.path.clone(), yaml::readable_documents(&file.text))));
         for app in DeclaredApp::all(site.checkout, &[site.files, &new]) {
             for (directory, source) in app.directories() {
                 let is_own = self.via == Via::Set && directory == self.shape.entry;
@@ -349,7 +349,7 @@ NamespaceIn::Base(files) => (None, (base != entry).then_some(namespace), files),
             let file = self.local(file);
             let note = format!("Add {entry} to the resources in {file}.");
             scaffold.notes.push(note);
-            let directory = Some(split(&file).0).filter(|dir| !dir.is_empty());
+            let directory = Some(parent(&file)).filter(|dir| !dir.is_empty());
             scaffold.steps.push(format!(
                 "(cd {} && kustomize edit add resource {})",
                 quoted(directory.unwrap_or(".")),
@@ -408,7 +408,7 @@ fn is_new_namespace(site: Site<'_>, objects: &[Value], namespace: &str) -> bool 
 fn with_namespace(site: Site<'_>, text: &str, namespace: &str) -> String {
     const NAME: &str = "\nmetadata:\n  name: ";
     let documents = text.split_inclusive("\n---\n").map(|document| {
-        let needs_it = yaml::documents(document).0.iter().any(|object| {
+        let needs_it = yaml::readable_documents(document).iter().any(|object| {
             kinds::of(site, &[], object).namespaced && object["metadata"]["namespace"].is_null()
         });
         let parts = if needs_it { document.split_once(NAME) } else { None };
@@ -445,6 +445,6 @@ fn kustomization_file(
 
 /// Returns a kustomization's file, with the entry that makes it list a path.
 fn listing(kustomization: &str, path: &str) -> (String, String) {
-    let entry = relative(split(kustomization).0, path);
+    let entry = relative(parent(kustomization), path);
     (kustomization.to_owned(), entry)
 }

@@ -11,7 +11,7 @@ use super::{
 use crate::{
     domain::{
         DeclaredApp, Documents,
-        repo_path::{join, relative, split},
+        repo_path::{file_name, join, parent, relative},
     },
     insight::scaffold::{
         NewFile, ScaffoldError, Site, Syntax,
@@ -249,7 +249,7 @@ if found.is_some() && let Some(text) = text {
         }
         let path = path.filter(|path| {
             !site.files.contains_key(path)
-                && split(path).1 != "Chart.yaml"
+                && file_name(path) != "Chart.yaml"
                 && self.destination.can_write(path)
         })?;
         let comparison = Comparison {
@@ -258,7 +258,8 @@ if found.is_some() && let Some(text) = text {
         };
         let shared = comparison.shared("", &as_examples(&values));
         let shared = shared.unwrap_or_else(|| json!({}));
-        let keys = values.first()?.0.as_object().into_iter().flatten();
+        let (first, _) = values.first()?;
+        let keys = first.as_object().into_iter().flatten();
         let missing = keys.map(|(key, _)| key).filter(|key| {
             shared.get(key).is_none() && values.iter().all(|(own, _)| own.get(key).is_some())
         });
@@ -289,7 +290,7 @@ fn home<'a>(site: Site<'a>, destination: &Destination, purpose: Purpose) -> Vec<
                 .all(|dir| destination.can_write(dir))
                 && folder
                     .as_ref()
-                    .is_none_or(|folder| split(&shape.folder).0 == folder)
+                    .is_none_or(|folder| parent(&shape.folder) == folder)
                 && (is_kept || !destination.is_namespace_given)
         },
     );
@@ -310,11 +311,11 @@ fn home<'a>(site: Site<'a>, destination: &Destination, purpose: Purpose) -> Vec<
         let rank = (
             suits,
             near,
-            split(&first.shape.entry).1 == destination.overlay() && destination.overlay.is_some(),
+            file_name(&first.shape.entry) == destination.overlay() && destination.overlay.is_some(),
             count(&|one| one.runs_pods()),
             count(&|one| !one.name.is_empty()),
             first.via != Via::Recursion,
-            split(&first.shape.entry).1.starts_with("prod"),
+            file_name(&first.shape.entry).starts_with("prod"),
         );
         is_usable.then_some((rank, group))
     });
@@ -323,8 +324,8 @@ fn home<'a>(site: Site<'a>, destination: &Destination, purpose: Purpose) -> Vec<
 }
 
 fn suits(group: &[Neighbour<'_>], purpose: Purpose) -> bool {
-    let parent = group.first().map_or("", |one| split(&one.shape.folder).0);
-    let is_infrastructure = !COLLECTIONS.contains(&split(parent).1)
+    let parent = group.first().map_or("", |one| parent(&one.shape.folder));
+    let is_infrastructure = !COLLECTIONS.contains(&file_name(parent))
         && parent
             .split(['/', '-'])
             .any(|word| INFRASTRUCTURE.contains(&word));
@@ -361,7 +362,7 @@ fn shape(home: &[Neighbour<'_>], destination: &Destination, purpose: Purpose) ->
     };
     let is_recursed = home.iter().any(|one| one.via == Via::Recursion);
     if let Some(overlay) = &destination.overlay
-        && split(&shape.entry).1 != overlay
+        && file_name(&shape.entry) != overlay
         && !is_recursed
     {
         return Shape::with_overlay(&shape.folder, overlay);

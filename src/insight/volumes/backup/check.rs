@@ -302,7 +302,8 @@ impl<'a> Backups<'a> {
         if !record.kind.is_snapshot() { return None; }
 let is_deleted = deleted?;
         let sharing = self.records.contents.sharing(record);
-        let handle = sharing.iter().find_map(|it| Some(handle(it.content)?.1));
+        let handle = sharing.iter().find_map(|shared| handle(shared.content));
+        let handle = handle.map(|(_, handle)| handle);
         let class = record.object.text("spec.volumeSnapshotClassName");
         let class = class.and_then(|name| self.inventory.custom(SNAPSHOT_CLASS)?.find("", name));
         let is_cloned = self
@@ -430,7 +431,7 @@ match tie {
                 ),
             ),
         };
-        if finding.0 == BackupStatus::Likely && phase(backup.object) != "Completed" {
+        if matches!(finding, (BackupStatus::Likely, _)) && phase(backup.object) != "Completed" {
             let reason = "is PartiallyFailed, and no record shows whether this PVC was copied";
             return (BackupStatus::Unknown, reason.into());
         }

@@ -78,7 +78,8 @@ impl Backups<'_> {
                 let count = backup.object.body["status"][field].as_u64().unwrap_or(0);
                 (usize::try_from(count).unwrap_or(usize::MAX), field)
             });
-            let total = counts[0].0.saturating_add(counts[1].0);
+            let [(native, _), (csi, _)] = counts;
+            let total = native.saturating_add(csi);
             let count = total.saturating_sub(self.known_snapshots(backup));
             let (_, field) = counts.into_iter().max()?;
             let backup = title(backup.object);
@@ -103,7 +104,7 @@ impl Backups<'_> {
             let method = method(self.inventory, &backup.filters, &backup.policies, pvc);
             matches!(method, Method::Snapshot)
                 && !records.any(|(label, _)| label.as_ref() == Some(&backup.label))
-                && self.by_rules(backup, pvc).0 == BackupStatus::Likely
+                && matches!(self.by_rules(backup, pvc), (BackupStatus::Likely, _))
         };
         let selected = self.inventory.claims.iter().filter(|pvc| is_selected(pvc));
         recorded.into_iter().max().unwrap_or(0) + selected.count()

@@ -30,7 +30,10 @@ impl Refusal {
     fn of_denial(denial: &str) -> Option<Self> {
         let (policy, rest) = denial.split_once('\'')?;
         let (_, message) = rest.split_once("denied request: ")?;
-        let subject = |start: &str| Some(message.strip_prefix(start)?.split_once(". ")?.0);
+        let subject = |start: &str| {
+        let (subject, _) = message.strip_prefix(start)?.split_once(". ")?;
+        Some(subject)
+        };
         let pvc = || subject(DELETES_PVC)?.split_once('/');
         match (policy, subject(TAKES_RETAIN)) {
             (OF_RETAIN, Some(pv)) => Some(Self::Retain { pv: pv.into() }),

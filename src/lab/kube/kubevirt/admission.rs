@@ -43,7 +43,8 @@ pub(crate) fn admit(world: &World, object: &mut Value) -> Option<Response> {
 
 /// Returns the reason why a VMI cannot get another migration.
 pub(super) fn migration_obstacle(world: &World, migration: &Value) -> Option<String> {
-    let (namespace, name) = (key(migration).0, text(migration, "/spec/vmiName"));
+    let (namespace, _) = key(migration);
+    let name = text(migration, "/spec/vmiName");
     let Some(vmi) = world.find(VMI, namespace, name) else {
         return Some(format!("the VMI \"{namespace}/{name}\" does not exist"));
     };
@@ -71,8 +72,9 @@ fn restore_obstacle(world: &World, restore: &Value) -> Option<String> {
     let is_rival = |other: &Value| {
         other["spec"]["target"] == restore["spec"]["target"] && other["status"]["complete"] != true
     };
-    let other = world.matching_in(RESTORE, key(restore).0, is_rival).pop()?;
-    let name = key(&other).1;
+    let (namespace, _) = key(restore);
+    let other = world.matching_in(RESTORE, namespace, is_rival).pop()?;
+    let (_, name) = key(&other);
     Some(format!("VirtualMachineRestore \"{name}\" in progress"))
 }
 

@@ -64,15 +64,16 @@ fn put(out: &mut Map<String, Value>, field: &Field, part: &WireValue<'_>) -> Opt
             items.as_array_mut()?.push(value(field.ty, part)?);
         }
         (Cardinality::Map, WireValue::Bytes(raw)) => {
-            let mut entry = (String::new(), Value::Null);
+            let mut entry_key = String::new();
+            let mut entry_value = Value::Null;
             for (number, part) in parts(raw)? {
                 match (number, &part) {
-                    (1, WireValue::Bytes(key)) => entry.0 = String::from_utf8(key.to_vec()).ok()?,
-                    _ => entry.1 = value(field.ty, &part)?,
+                    (1, WireValue::Bytes(key)) => entry_key = String::from_utf8(key.to_vec()).ok()?,
+                    _ => entry_value = value(field.ty, &part)?,
                 }
             }
             let pairs = out.entry(name).or_insert_with(|| json!({}));
-            pairs.as_object_mut()?.insert(entry.0, entry.1);
+            pairs.as_object_mut()?.insert(entry_key, entry_value);
         }
         _ => {
             // An empty value means unset: the encoder writes it anyway.

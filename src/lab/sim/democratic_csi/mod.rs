@@ -95,7 +95,7 @@ pub(super) fn time_out(world: &World, claim: &Value, at: Timestamp) {
         .filter(|line| line.contains(&retry))
         .collect();
     let pause = TIMEOUT + MAX_BACK_OFF.min(1 << failures.len().min(16));
-    let last = failures.last().and_then(|line| timed_line(line).0);
+    let last = failures.last().map(|line| timed_line(line)).and_then(|(time, _)| time);
     if last.is_some_and(|last| at.as_second() - last.as_second() < pause) {
         return;
     }

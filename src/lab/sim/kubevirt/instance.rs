@@ -139,8 +139,9 @@ fn boot(world: &World, vmi: &Value, pod: &Value, at: Timestamp) {
 
 /// Returns the reason and the message of a `LiveMigratable` condition that is False.
 fn migration_blocker(world: &World, vmi: &Value) -> Option<(&'static str, String)> {
+    let (namespace, _) = key(vmi);
     let is_unshared = |name: &&str| {
-        let pvc = world.find(CLAIM, key(vmi).0, name).unwrap_or_default();
+        let pvc = world.find(CLAIM, namespace, name).unwrap_or_default();
         !items(&pvc["spec"]["accessModes"]).contains(&json!("ReadWriteMany"))
     };
     if let Some(name) = claims(vmi).find(is_unshared) {

@@ -27,7 +27,8 @@ pub(super) fn pods_of(world: &World, vmi: &Value) -> Vec<Value> {
 /// Returns the VMI of a launcher pod.
 pub(crate) fn vmi_of(world: &World, pod: &Value) -> Option<Value> {
     let name = pod["metadata"]["labels"][VM_NAME_LABEL].as_str()?;
-    world.find(VMI, key(pod).0, name)
+    let (namespace, _) = key(pod);
+    world.find(VMI, namespace, name)
 }
 
 /// Returns the pod that the guest runs in or waits for, as opposed to the target of a migration.

@@ -71,7 +71,8 @@ fn evacuate(world: &World, at: Timestamp) {
 }
 
 fn step(world: &World, migration: &Value, at: Timestamp) {
-    let (namespace, name) = (key(migration).0, text(migration, "/spec/vmiName"));
+    let (namespace, _) = key(migration);
+    let name = text(migration, "/spec/vmiName");
     let vmi = world.find(VMI, namespace, name);
     let next = vmi.map_or(Some("Failed"), |vmi| advance(world, migration, &vmi, at));
     let Some(phase) = next else {
@@ -85,7 +86,7 @@ fn step(world: &World, migration: &Value, at: Timestamp) {
         if has_ended(stored) && is_reported(migration, &vmi) {
             stored["status"]["migrationState"] = vmi["status"]["migrationState"].clone();
         } else if let Some(source) = launcher::guest_pod(&vmi, &pods) {
-            stored["status"]["migrationState"] = json!({"sourcePod": key(source).1});
+            stored["status"]["migrationState"] = json!({"sourcePod": text(source, "/metadata/name")});
         }
     });
 }
@@ -124,8 +125,8 @@ fn advance(world: &World, migration: &Value, vmi: &Value, at: Timestamp) -> Opti
             None
         }
         ("Scheduled", Some(pod)) => {
-            let source = launcher::guest_pod(vmi, &pods).map(|source| key(source).1);
-            let state = json!({"migrationUid": migration["metadata"]["uid"], "mode": "PreCopy", "sourceNode": vmi["status"]["nodeName"], "sourcePod": source, "targetNode": pod["spec"]["nodeName"], "targetPod": key(pod).1});
+            let source = launcher::guest_pod(vmi, &pods).map(|source| text(source, "/metadata/name"));
+            let state = json!({"migrationUid": migration["metadata"]["uid"], "mode": "PreCopy", "sourceNode": vmi["status"]["nodeName"], "sourcePod": source, "targetNode": pod["spec"]["nodeName"], "targetPod": text(pod, "/metadata/name")});
             update(world, vmi, |it| set_status(it, "migrationState", state));
             Some("PreparingTarget")
         }
@@ -151,7 +152,8 @@ fn back_off(world: &World, migration: &Value, vmi: &Value) -> i64 {
 
 fn report_unschedulable(world: &World, migration: &Value, target: &Value, at: Timestamp) {
     if condition(target, "PodScheduled").is_some_and(|it| it["status"] == "False") {
-        let (namespace, vmi) = (key(migration).0, text(migration, "/spec/vmiName"));
+        let (namespace, _) = key(migration);
+        let vmi = text(migration, "/spec/vmiName");
         let message =
             format!("Migration target pod for VMI [{namespace}/{vmi}] is currently unschedulable.");
         let reason = "migrationTargetPodUnschedulable";

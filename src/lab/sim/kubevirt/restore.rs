@@ -61,7 +61,8 @@ pub(super) fn tick(world: &World, at: Timestamp) {
 
 /// Runs one step. At the end, returns the restored volumes and the deleted DataVolumes.
 fn run(world: &World, restore: &Value, at: Timestamp) -> Result<(Value, Value), Delay> {
-    let (namespace, name) = (key(restore).0, text(restore, "/spec/target/name"));
+    let (namespace, _) = key(restore);
+    let name = text(restore, "/spec/target/name");
     if world.find(VMI, namespace, name).is_some() {
         return Err(match text(restore, "/spec/targetReadinessPolicy") {
             "FailImmediate" => Delay::Failure(NOT_OFF),
@@ -76,7 +77,7 @@ fn run(world: &World, restore: &Value, at: Timestamp) -> Result<(Value, Value), 
         let disk = text(backup, "/volumeName");
         let uid = text(restore, "/metadata/uid");
         let pvc = match text(restore, "/spec/volumeRestorePolicy") {
-            "InPlace" => key(&backup["persistentVolumeClaim"]).1.to_owned(),
+            "InPlace" => text(backup, "/persistentVolumeClaim/metadata/name").to_owned(),
             _ => format!("restore-{uid}-{disk}"),
         };
         match world.find(CLAIM, namespace, &pvc) {
@@ -138,7 +139,7 @@ fn run(world: &World, restore: &Value, at: Timestamp) -> Result<(Value, Value), 
 
 /// Returns the content of the snapshot, if it can be restored to this VM.
 fn content(world: &World, restore: &Value, target: Option<&Value>) -> Result<Value, Delay> {
-    let namespace = key(restore).0;
+    let (namespace, _) = key(restore);
     let name = text(restore, "/spec/virtualMachineSnapshotName");
     let problem = |state: &str| Delay::Error(format!("VMSnapshot {namespace}/{name} {state}"));
     let found = world.find(SNAPSHOT, namespace, name);
@@ -160,7 +161,7 @@ fn new_pvc(backup: &Value, name: &str, owner: Option<&Value>) -> Value {
         fields.shift_remove("volumeName");
     }
     spec["dataSource"] = json!({"apiGroup": "snapshot.storage.k8s.io", "kind": "VolumeSnapshot", "name": backup["volumeSnapshotName"]});
-    let mut meta = json!({"namespace": key(original).0, "name": name, "finalizers": ["kubernetes.io/pvc-protection"]});
+    let mut meta = json!({"namespace": text(original, "/metadata/namespace"), "name": name, "finalizers": ["kubernetes.io/pvc-protection"]});
     if let Some(owner) = owner {
         meta["ownerReferences"] = owned_by(owner);
     }

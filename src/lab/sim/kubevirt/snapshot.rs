@@ -40,7 +40,8 @@ pub(super) fn tick(world: &World, at: Timestamp) {
 
 pub(super) fn content_of(world: &World, snapshot: &Value) -> Option<Value> {
     let name = text(snapshot, "/status/virtualMachineSnapshotContentName");
-    world.find(CONTENT, key(snapshot).0, name)
+    let (namespace, _) = key(snapshot);
+    world.find(CONTENT, namespace, name)
 }
 
 fn miss_deadline(snapshot: &mut Value) {
@@ -69,14 +70,15 @@ fn begin(world: &World, snapshot: &Value, at: Timestamp) {
         return;
     };
     let (mut backups, mut copies) = (Vec::new(), Vec::new());
+    let (_, vm_name) = key(&vm);
     let (mut included, mut excluded) = (Vec::new(), Vec::new());
     // the TPM and EFI state is in a PVC that only its label ties to the VM
     let state = world
         .matching(CLAIM, |pvc| {
-            key(pvc).0 == namespace && pvc["metadata"]["labels"][STATE] == key(&vm).1
+            text(pvc, "/metadata/namespace") == namespace && pvc["metadata"]["labels"][STATE] == vm_name
         })
         .pop();
-    let state = state.map(|pvc| json!({"name": format!("{STATE}-{}", key(&vm).1), "persistentVolumeClaim": {"claimName": key(&pvc).1}}));
+    let state = state.map(|pvc| json!({"name": format!("{STATE}-{vm_name}"), "persistentVolumeClaim": {"claimName": text(&pvc, "/metadata/name")}}));
     let volumes = items(&vm["spec"]["template"]["spec"]["volumes"]);
     for volume in volumes.iter().chain(&state) {
         let disk = text(volume, "/name");
@@ -87,7 +89,7 @@ fn begin(world: &World, snapshot: &Value, at: Timestamp) {
         included.push(disk);
         let copy = format!("vmsnapshot-{uid}-volume-{disk}");
         backups.push(json!({"volumeName": disk, "volumeSnapshotName": copy, "persistentVolumeClaim": {"metadata": pvc["metadata"], "spec": pvc["spec"]}}));
-        copies.push(json!({"kind": "VolumeSnapshot", "metadata": {"namespace": namespace, "name": copy}, "spec": {"source": {"persistentVolumeClaimName": key(&pvc).1}, "volumeSnapshotClassName": key(&class).1}}));
+        copies.push(json!({"kind": "VolumeSnapshot", "metadata": {"namespace": namespace, "name": copy}, "spec": {"source": {"persistentVolumeClaimName": text(&pvc, "/metadata/name")}, "volumeSnapshotClassName": text(&class, "/metadata/name")}}));
     }
     let content_name = format!("vmsnapshot-content-{uid}");
     let source = json!({"virtualMachine": {"metadata": vm["metadata"], "spec": vm["spec"]}});
@@ -105,7 +107,7 @@ fn begin(world: &World, snapshot: &Value, at: Timestamp) {
             volumes[field] = json!(disks);
         }
     }
-    let indications = match world.find(VMI, namespace, key(&vm).1) {
+    let indications = match world.find(VMI, namespace, vm_name) {
         Some(vmi) if has_ended(&vmi) => Value::Null,
         Some(vmi) if holds(&vmi, "Paused") => json!(["Online", "Paused"]),
         Some(vmi) if holds(&vmi, "AgentConnected") => json!(["GuestAgent", "Online"]),
@@ -122,10 +124,11 @@ fn begin(world: &World, snapshot: &Value, at: Timestamp) {
 
 /// Reports the first error of the VolumeSnapshots, or that all are ready.
 fn follow(world: &World, snapshot: &Value, content: &Value, at: Timestamp) {
+    let (namespace, _) = key(snapshot);
     let mut states = Vec::new();
     for backup in items(&content["spec"]["volumeBackups"]) {
         let name = text(backup, "/volumeSnapshotName");
-        let copy = world.find("VolumeSnapshot", key(snapshot).0, name);
+        let copy = world.find("VolumeSnapshot", namespace, name);
         let status = &copy.unwrap_or_default()["status"];
         if status["readyToUse"] != true {
             return update(world, snapshot, |stored| {

@@ -38,7 +38,7 @@ fn of_forge<'w>(call: &Call<'w>) -> Option<&'w str> {
     }
     let of_field = || {
         let mut fields = call.values("-F", "--field");
-        fields.find_map(|field| Some(field.split_once("=@")?.1))
+        fields.find_map(|field| field.split_once("=@").map(|(_, file)| file))
     };
     let of_flag = |(short, long)| call.values(short, long).next();
     match call.words[..] {
@@ -72,7 +72,8 @@ fn of_curl(arguments: Arguments<'_>) -> Option<&str> {
         .into_iter()
         .filter_map(|value| value.strip_prefix('@'));
     let fields = arguments.values(&["-F", "--form"]).into_iter();
-    let of_fields = fields.filter_map(|field| field.split_once('=')?.1.strip_prefix(['@', '<']));
+    let fields = fields.filter_map(|field| field.split_once('='));
+    let of_fields = fields.filter_map(|(_, value)| value.strip_prefix(['@', '<']));
     let uploads = arguments.values(&["-T", "--upload-file"]).into_iter();
     uploads.chain(of_data).chain(of_fields).next()
 }

@@ -37,7 +37,7 @@ pub(super) fn prints_secret(call: &Call<'_>) -> bool {
 fn names_secret(targets: &[&str]) -> bool {
     let with_names = targets
         .iter()
-        .filter_map(|target| Some(target.split_once('/')?.0));
+        .filter_map(|target| target.split_once('/').map(|(kind, _)| kind));
     let mut kinds = targets
         .first()
         .into_iter()

@@ -187,8 +187,9 @@ impl KubeWriter {
     /// Asks whether a kind is served in its version.
     pub(crate) async fn serves(&self, kind: &ApiKind) -> Option<bool> {
         let path = kind.path("");
+        let (api_path, _) = path.rsplit_once('/')?;
         match self
-            .send(&get(path.rsplit_once('/')?.0.into()), false)
+            .send(&get(api_path.into()), false)
             .await
         {
             Response::Ok(list) => Some(
@@ -309,7 +310,7 @@ fn verdict(response: Response) -> ApplyDryRun {
     let unknown: Vec<String> = message
         .split("unknown field \"")
         .skip(1)
-        .filter_map(|rest| Some(rest.split_once('"')?.0.to_owned()))
+        .filter_map(|rest| rest.split_once('"').map(|(field, _)| field.to_owned()))
         .collect();
     match (
         code,

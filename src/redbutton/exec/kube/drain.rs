@@ -229,7 +229,10 @@ async fn waiting_reason(writer: &KubeWriter, guest: Option<&VmGuest>, found: &Va
         };
     }
     match guest {
-        Some(guest) => guest.evacuation_state(writer).await.0,
+        Some(guest) => {
+        let (state, _) = guest.evacuation_state(writer).await;
+        state
+        }
         None => String::new(),
     }
 }

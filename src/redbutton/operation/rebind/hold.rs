@@ -190,16 +190,16 @@ impl ManagingApp {
         let name = self.app.meta.name();
         let step = match self.threat.as_ref()? {
             Threat::ManualSync => return None,
-            Threat::Prunes(it) => format!("put {} back into Git", it.short()),
-            Threat::Recreates(it) | Threat::MayRecreate(it) => {
-                let is_cleared = *it == Kind::Claim.at(pvc) && self.generator().is_none();
+            Threat::Prunes(object) => format!("put {} back into Git", object.short()),
+            Threat::Recreates(object) | Threat::MayRecreate(object) => {
+                let is_cleared = *object == Kind::Claim.at(pvc) && self.generator().is_none();
                 let place = match is_cleared {
                     true => "Git",
                     false => "Git and in the cluster",
                 };
                 format!(
                     "remove Force and Replace from the sync options of {} in {place}",
-                    it.short()
+                    object.short()
                 )
             }
         };

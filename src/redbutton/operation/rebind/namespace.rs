@@ -46,10 +46,10 @@ impl NamespacePlan {
         let inventory = inputs.inventory;
         let found = inventory.look_up(Kind::Namespace, &inventory.namespaces, &Key::new("", name));
         let (state, meta) = match found {
-            Lookup::Found(it) if it.meta.deleting.is_some() => {
-                (NamespaceState::Terminating, Some(&it.meta))
+            Lookup::Found(namespace) if namespace.meta.deleting.is_some() => {
+                (NamespaceState::Terminating, Some(&namespace.meta))
             }
-            Lookup::Found(it) => (NamespaceState::Exists, Some(&it.meta)),
+            Lookup::Found(namespace) => (NamespaceState::Exists, Some(&namespace.meta)),
             Lookup::Absent => (NamespaceState::Missing, None),
             Lookup::NotRead(_) => (NamespaceState::NotRead, None),
         };

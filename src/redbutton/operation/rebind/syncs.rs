@@ -269,13 +269,13 @@ impl ManagingApp {
                     "it terminates the running sync of Argo CD app {name} if that uses force"
                 )];
             }
-            Some(Threat::Recreates(it)) => {
-                format!("would delete {} again, by its sync options", it.short())
+            Some(Threat::Recreates(object)) => {
+                format!("would delete {} again, by its sync options", object.short())
             }
-            Some(Threat::MayRecreate(it)) => {
-                format!("may delete {} again, if Git has Force for it", it.short())
+            Some(Threat::MayRecreate(object)) => {
+                format!("may delete {} again, if Git has Force for it", object.short())
             }
-            Some(Threat::Prunes(it)) => format!("would prune {}", it.short()),
+            Some(Threat::Prunes(object)) => format!("would prune {}", object.short()),
         };
         let action = match (self.is_paused(), is_syncing(&self.app)) {
             (true, true) => ": it terminates the running sync, and switches auto-sync off",

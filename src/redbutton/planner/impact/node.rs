@@ -61,8 +61,9 @@ pub(in crate::redbutton) fn of_free_capacity(
         });
     let describe =
         |(cpu, memory): (Quantity, Quantity)| format!("{} CPU and {}", cores(cpu), memory.bytes());
-    let left = (after.0 - moved.0, after.1 - moved.1);
-    let is_insufficient = left.0 < Quantity::ZERO || left.1 < Quantity::ZERO;
+    let (free_cpu, free_memory) = after;
+    let (moved_cpu, moved_memory) = moved;
+    let is_insufficient = free_cpu - moved_cpu < Quantity::ZERO || free_memory - moved_memory < Quantity::ZERO;
     let weight = if is_insufficient {
         ImpactLevel::Caution
     } else {
@@ -264,10 +265,10 @@ fn of_budgets(plan: &mut OperationPlan, cx: &ImpactContext<'_>, pods: &[Arc<Pod>
     let mut pods_by_pdb: BTreeMap<String, (i32, Vec<&str>)> = BTreeMap::new();
     for pod in pods {
         for budget in budgets(cx, pod.meta.namespace(), &pod.meta.labels) {
-            let entry = pods_by_pdb
+            let (_, names) = pods_by_pdb
                 .entry(budget.meta.key.to_string())
                 .or_insert((budget.allowed, Vec::new()));
-            entry.1.push(&pod.meta.key.name);
+            names.push(&pod.meta.key.name);
         }
     }
     for (budget, (allowed, names)) in pods_by_pdb {

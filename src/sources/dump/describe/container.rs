@@ -50,7 +50,7 @@ fn ports(container: Entry<'_>) -> Vec<Value> {
         Some(json!({
             "hostPort": on_host.next().and_then(number),
             "containerPort": number(text)?,
-            "protocol": text.split_once('/')?.1.split(' ').next(),
+            "protocol": text.split_once('/').map(|(_, rest)| rest.split(' ').next())?,
             "name": between(text, "(", ")"),
         }))
     })

@@ -11,11 +11,13 @@ pub(super) struct Line {
 impl Line {
     /// The text before the first colon that ends a word, or nothing.
     pub(super) fn key(&self) -> &str {
-        key_and_value(&self.text).0
+        let (key, _) = key_and_value(&self.text);
+        key
     }
 
     pub(super) fn value(&self) -> &str {
-        key_and_value(&self.text).1
+        let (_, value) = key_and_value(&self.text);
+        value
     }
 }
 
@@ -119,11 +121,12 @@ pub(super) fn take_word<'a>(text: &mut &'a str) -> &'a str {
 
 /// The text between two marks.
 pub(super) fn between<'a>(text: &'a str, start: &str, end: &str) -> Option<&'a str> {
-    Some(text.split_once(start)?.1.split_once(end)?.0)
+    let (_, rest) = text.split_once(start)?;
+    rest.split_once(end).map(|(inner, _)| inner)
 }
 
 /// The number before a word, as in `3 desired | 2 updated`.
 pub(super) fn count(text: &str, word: &str) -> Option<i32> {
-    let before = text.split_once(word)?.0;
+    let (before, _) = text.split_once(word)?;
     before.split_whitespace().next_back()?.parse().ok()
 }

@@ -169,7 +169,8 @@ fn message_lines(lines: &[Line]) -> &[Line] {
 fn event_rows(lines: &[Line], numbers: &[usize]) -> (Vec<String>, usize) {
     let mut rows: Vec<String> = Vec::new();
     let mut length = 1;
-    if !key_and_value(&lines[0].text).1.is_empty() {
+    let (_, value) = key_and_value(&lines[0].text);
+    if !value.is_empty() {
         return (rows, length);
     }
     for (at, line) in lines.iter().enumerate().skip(1) {

@@ -178,8 +178,9 @@ struct Counted<R, F>(R, F);
 
 impl<R: Read, F: Fn(u64) -> io::Result<()>> Read for Counted<R, F> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        let bytes = self.0.read(buffer)?;
-        (self.1)(bytes as u64)?;
+        let Self(reader, count) = self;
+        let bytes = reader.read(buffer)?;
+        count(bytes as u64)?;
         Ok(bytes)
     }
 }

@@ -133,7 +133,7 @@ impl Rules {
         let covers = |pattern: &str, name: &str| pattern == "*" || pattern == name;
         let mut listable = self.listable.iter();
         !self.is_incomplete
-            && !listable.any(|rule| covers(&rule.0, group) && covers(&rule.1, plural))
+            && !listable.any(|(groups, resources)| covers(groups, group) && covers(resources, plural))
     }
 }
 

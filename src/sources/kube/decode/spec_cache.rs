@@ -104,7 +104,8 @@ impl SpecPattern {
         let (mut segments, mut from) = (Vec::new(), 0);
         for (at, kind) in varying {
             segments.push((text.get(from..at)?.to_owned(), kind));
-            from = at + split_name(&text[at..])?.0.len();
+            let (name, _) = split_name(&text[at..])?;
+            from = at + name.len();
         }
         let (end, spec) = (text[from..].to_owned(), pod.spec.clone());
         Some(Self {

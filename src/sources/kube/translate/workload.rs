@@ -162,7 +162,8 @@ impl Translator {
         let template = data.pointer("/spec/template").and_then(|template| {
             // Through text, so that the decoders of a pod are not compiled for `Value` too.
             let template = serde_json::from_str(&template.to_string()).ok()?;
-            Some(self.pod_template(Some(template)).0)
+            let (spec, ..) = self.pod_template(Some(template));
+            Some(spec)
         });
         Revision {
             meta: self.meta(wire.metadata),
@@ -175,9 +176,10 @@ impl Translator {
     pub(crate) fn job(&mut self, wire: wire::Job) -> Job {
         let spec = wire.spec.unwrap_or_default();
         let status = wire.status.unwrap_or_default();
+        let (template, ..) = self.pod_template(spec.template);
         Job {
             meta: self.meta(wire.metadata),
-            template: self.pod_template(spec.template).0,
+            template,
             selector: self.selector(spec.selector.as_ref()),
             completions: spec.completions.unwrap_or(1),
             parallelism: spec.parallelism.unwrap_or(1),
@@ -200,11 +202,12 @@ impl Translator {
             .unwrap_or_default()
             .spec
             .unwrap_or_default();
+        let (template, ..) = self.pod_template(job.template);
         CronJob {
             meta: self.meta(wire.metadata),
             schedule: self.text(&spec.schedule),
             suspended: spec.suspend,
-            template: self.pod_template(job.template).0,
+            template,
             active: i32::try_from(status.active.len()).unwrap_or(i32::MAX),
             last_scheduled: timestamp(status.last_schedule_time),
             last_success: timestamp(status.last_successful_time),

@@ -278,12 +278,10 @@ impl<'de> Visitor<'de> for Rows<'_, '_> {
     }
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut rows: A) -> Result<(), A::Error> {
+        let Self(columns, table) = self;
         while let Some(row) = rows.next_element::<Row>()? {
-            let row = self
-                .1
-                .translator
-                .with(|strings| self.1.row(self.0, &row, strings));
-            self.1.rows.push(row);
+            let row = table.translator.with(|strings| table.row(columns, &row, strings));
+            table.rows.push(row);
         }
         Ok(())
     }

@@ -172,7 +172,8 @@ fn run_without_confirmation(app: &mut App, change: Change<TypedCommand>) {
     match change.confirm(Confirmation::at_once(Origin::Console(&app.glass), app.now)) {
         Ok(authorized) => run(app, authorized),
         Err(refused) => {
-            app.notify(refused.1.to_string());
+            let (_, err) = *refused;
+            app.notify(err.to_string());
         }
     }
 }

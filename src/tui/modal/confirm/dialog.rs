@@ -61,7 +61,8 @@ pub(super) struct Content {
 pub(crate) struct Scroll {
     offset: usize,
     /// The width and the height of the content's area in the last frame.
-    size: (usize, usize),
+    width: usize,
+    height: usize,
     /// The number of rows from the top that have been on screen.
     seen: usize,
     required: usize,
@@ -74,7 +75,7 @@ impl Scroll {
 
     /// The rows that a page key moves by.
     pub(super) fn page(self) -> isize {
-        isize::try_from(self.size.1).map_or(1, |rows| (rows - 1).max(1))
+        isize::try_from(self.height).map_or(1, |rows| (rows - 1).max(1))
     }
 
     pub(super) fn first_view_rows(self) -> isize {
@@ -86,19 +87,21 @@ impl Scroll {
         self.required.saturating_sub(self.seen)
     }
 
-    /// Records a frame that shows `size` of `rows` rows. No required row can be skipped.
-    fn show(&mut self, size: (usize, usize), rows: usize, required: usize) {
-        if size.0 != self.size.0 {
+    /// Records a frame that shows `height` of `rows` rows. No required row can be skipped.
+    fn show(&mut self, (width, height): (usize, usize), rows: usize, required: usize) {
+        if width != self.width {
             // the rows wrap differently
             let was_read = self.required > 0 && self.unread() == 0;
             self.seen = if was_read { required } else { 0 };
         }
-        (self.size, self.required) = (size, required);
+        self.width = width;
+        self.height = height;
+        self.required = required;
         if self.unread() > 0 {
             self.offset = self.offset.min(self.seen);
         }
-        self.offset = self.offset.min(rows - size.1);
-        self.seen = self.seen.max(self.offset + size.1);
+        self.offset = self.offset.min(rows - height);
+        self.seen = self.seen.max(self.offset + height);
     }
 }
 

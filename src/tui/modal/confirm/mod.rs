@@ -381,7 +381,9 @@ fn confirm(app: &mut App, mut dialog: Box<ConfirmDialog>) {
     let authorized = match dialog.change.confirm(answer) {
         Ok(authorized) => authorized,
         Err(refused) => {
-            (dialog.change, dialog.state) = (refused.0, DialogState::Asking);
+            let (change, _) = *refused;
+            dialog.change = change;
+            dialog.state = DialogState::Asking;
             return refuse(app, dialog);
         }
     };

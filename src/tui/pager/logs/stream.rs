@@ -263,7 +263,8 @@ impl Stream {
             return None;
         }
         self.first_start = LogStart::Beginning;
-        let before = self.span?.0.checked_sub(SignedDuration::from_nanos(1));
+        let (oldest, _) = self.span?;
+        let before = oldest.checked_sub(SignedDuration::from_nanos(1));
         let text = "earlier lines of this container are not loaded";
         Some(Entry::marker(&self.source, before.ok()?, text))
     }

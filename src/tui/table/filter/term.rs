@@ -168,7 +168,8 @@ fn label_test(text: &str) -> Parsed<'_> {
 fn text_test<'a>(text: &'a str, columns: &[Column]) -> Parsed<'a> {
     // the colons of `(?:a|b)` and `[[:digit:]]` follow no name
     let is_name = |name: &&str| !name.contains(['?', '[', '|', '"', '^', '\\', '*', '+']);
-    let name = first_word(text).0.split_once(':').map(|(name, _)| name);
+    let (word, _) = first_word(text);
+    let name = word.split_once(':').map(|(name, _)| name);
     let column = name
         .filter(is_name)
         .and_then(|name| Some((position(columns, name)?, &text[name.len() + 1..])));

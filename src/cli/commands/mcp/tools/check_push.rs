@@ -49,10 +49,7 @@ impl ReadTool for CheckPush {
             call.snapshot.reader(),
             Some(call.snapshot.inventory.clone()),
         );
-        Ok(Box::pin(checker.report(revisions))
-            .await
-            .map_err(failed)?
-            .0
-            .text())
+        let (report, ..) = Box::pin(checker.report(revisions)).await.map_err(failed)?;
+        Ok(report.text())
     }
 }

@@ -141,8 +141,8 @@ fn card(page: &mut Page, node: &NodeCapacity) {
         0 => String::new(),
         gbit => format!(" · {gbit} Gbit/s"),
     };
-    let (pods, max) = node.pods;
-    page.put("p", "dim", &format!("{pods} of {max} pods{link}"));
+    let pods = format!("{} of {} pods{link}", node.pods.current, node.pods.max);
+    page.put("p", "dim", &pods);
     page.close("div");
 }
 
@@ -183,7 +183,7 @@ fn storage(page: &mut Page, overview: &Overview<'_>) {
         .filter_map(|usage| Some((usage.share()?, &usage.claim, usage.capacity)))
         .filter(|(share, ..)| *share >= limits.storage_warning)
         .collect();
-    full.compact_sort_by(|a, b| b.0.total_cmp(&a.0));
+    full.compact_sort_by(|(a, ..), (b, ..)| b.total_cmp(a));
     for (share, claim, size) in full {
         let level = Level::of(Some(share), limits.storage_warning, limits.storage_critical);
         let percent = share * 100.0;

@@ -47,9 +47,10 @@ fn levels(overview: &Overview<'_>) -> Levels {
             Some(Kind::Vmi) => Kind::Vm.at(&symptom.object.key),
             _ => symptom.object,
         };
-        let entry = found.entry(object).or_default();
-        if symptom.level > entry.0 {
-            *entry = (symptom.level, symptom.why);
+        let (level, why) = found.entry(object).or_default();
+        if symptom.level > *level {
+            *level = symptom.level;
+            *why = symptom.why;
         }
     }
     found

@@ -40,14 +40,17 @@ pub(crate) fn find(lines: &[(&str, Role)]) -> Option<std::ops::Range<usize>> {
     let outlived = work::outlived(lines);
     let recent: Vec<usize> = (0..lines.len())
         .rev()
-        .filter(|at| lines[*at].1 != Role::Frame)
+        .filter(|at| !matches!(lines[*at], (_, Role::Frame)))
         .take(WINDOW)
         // The other programs of a container may go on after one of them has died.
-        .filter(|at| *at >= outlived || lines[*at].1 == Role::Fatal || ends_worker(lines, *at))
+        .filter(|at| *at >= outlived || matches!(lines[*at], (_, Role::Fatal)) || ends_worker(lines, *at))
         .collect();
     let last = |wanted: &dyn Fn(&str, Role) -> bool| {
         let mut candidates = recent.iter().copied();
-        candidates.find(|at| wanted(lines[*at].0, lines[*at].1) && !announces_end(lines[*at].0))
+        candidates.find(|at| {
+        let (text, role) = lines[*at];
+        wanted(text, role) && !announces_end(text)
+        })
     };
     // Spring Boot describes some failures instead of printing their trace.
     let described = last(&|text, _| text == "Description:").map(|at| at + 1);
@@ -55,7 +58,7 @@ pub(crate) fn find(lines: &[(&str, Role)]) -> Option<std::ops::Range<usize>> {
     let logged = last(&|text, role| {
         let is_error = role == Role::Error
             || role == Role::Plain && !continues(text) && line::has_error_word(text);
-        is_error && line::role_and_status(text).1.is_none()
+        is_error && matches!(line::role_and_status(text), (_, None))
     });
     let head = match (described.filter(|at| *at < lines.len()), thrown, logged) {
         (Some(at), ..) => at,
@@ -79,8 +82,9 @@ fn ends_worker(lines: &[(&str, Role)], at: usize) -> bool {
             || text.starts_with("Process ") && text.ends_with(':')
     };
     let mut above = lines[..at].iter().rev();
-    lines[at].1 == Role::Exception
-        && (is_heading(lines[at].0)
+    let (text, role) = lines[at];
+    role == Role::Exception
+        && (is_heading(text)
             || above
                 .find(|(_, role)| *role != Role::Frame)
                 .is_some_and(|(text, _)| is_heading(text)))
@@ -110,7 +114,8 @@ pub(super) fn continues(text: &str) -> bool {
 /// Java, .NET and Node print the root cause last. Python prints it first, and Rust's `anyhow` lists the
 /// causes below a bare `Caused by:`.
 fn root_cause(lines: &[(&str, Role)], mut at: usize) -> usize {
-    if lines[at].0.trim() == "Caused by:" {
+    let (text, _) = lines[at];
+    if text.trim() == "Caused by:" {
         let listed = lines[at + 1..]
             .iter()
             .take_while(|(text, _)| text.starts_with(' '));
@@ -121,8 +126,8 @@ fn root_cause(lines: &[(&str, Role)], mut at: usize) -> usize {
             let (text, role) = lines[*at];
             role == Role::Frame && !text.starts_with("The above exception was the direct cause")
         });
-        let linked = above.next().filter(|at| lines[*at].1 == Role::Frame);
-        match linked.and_then(|_| above.find(|at| lines[*at].1 == Role::Exception)) {
+        let linked = above.next().filter(|at| matches!(lines[*at], (_, Role::Frame)));
+        match linked.and_then(|_| above.find(|at| matches!(lines[*at], (_, Role::Exception)))) {
             Some(cause) => at = cause,
             None => return at,
         }
@@ -131,7 +136,8 @@ fn root_cause(lines: &[(&str, Role)], mut at: usize) -> usize {
 
 /// Counts the continuation lines below an error.
 fn continuation(lines: &[(&str, Role)], head: usize) -> usize {
-    let introduces = lines[head].0.ends_with(':');
+    let (heading, _) = lines[head];
+    let introduces = heading.ends_with(':');
     let below = lines[head + 1..].iter().take(CONTINUATION).enumerate();
     below
         .take_while(|(nth, (text, role))| {

@@ -65,7 +65,8 @@ pub(crate) fn examine(cx: &mut Context<'_>, app: &Arc<App>, object: &ObjectRef) 
 /// Whether a condition is left from the failed sync of an older commit.
 pub(crate) fn is_outdated(app: &App, condition: &Condition) -> bool {
     let named = condition.message.strip_prefix("Failed").and_then(|rest| {
-        let (revisions, _) = rest.split_once("sync attempt to ")?.1.split_once(':')?;
+        let (_, attempt) = rest.split_once("sync attempt to ")?;
+        let (revisions, _) = attempt.split_once(':')?;
         revisions
             .split([' ', '[', ']'])
             .find(|word| word.len() >= 40)

@@ -127,8 +127,9 @@ pub(crate) fn examine(cx: &mut Context<'_>, workload: &Arc<Workload>) -> bool {
         0 | 1 => ("writer", confidence::STRONG),
         _ => ("writers", confidence::CONFIRMED),
     };
+    let listed = writers.join(" and ");
     let facts = [
-        (names, &*writers.join(" and ")),
+        (names, &*listed),
         ("field", field),
         ("count", &*count),
     ];
@@ -136,7 +137,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, workload: &Arc<Workload>) -> bool {
     let written = if known { evidence.first() } else { None };
 let values = Comparison::against(
         written,
-        &signal::field(&object, "(its writers)", facts[0].1),
+        &signal::field(&object, "(its writers)", listed.as_str()),
     );
     cx.confirm(
         values,

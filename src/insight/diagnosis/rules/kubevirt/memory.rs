@@ -26,7 +26,7 @@ pub(crate) fn of_launcher(inventory: &Inventory, pod: &Pod) -> Option<LauncherMe
 
 /// Names the setting of a VM that determines the memory request of its pod.
 pub(super) fn setting(vm: &Vm) -> String {
-    let instancetype = &vm.instance_type.0;
+    let (instancetype, _) = &vm.instance_type;
     if !instancetype.is_empty() {
         return format!("the memory (spec.instancetype, now {instancetype})");
     }

@@ -256,7 +256,7 @@ pub(crate) fn unschedulable_target(cx: &mut Context<'_>, vmi: &Vmi, target: &Pod
     let message = scheduling::scheduler_message(cx, target);
     let mut evidence = Vec::from_iter(message.as_ref().map(Signal::evidence));
     let is_own = |clause: &Clause| clause.nodes == 1 && clause.reason.contains("anti-affinity");
-    let mut reasons = message.map_or_else(Vec::new, |signal| clauses(&signal.text).1);
+    let (_, mut reasons) = message.map(|signal| clauses(&signal.text)).unwrap_or_default();
     reasons.retain(|clause| !is_own(clause));
     let reasons: Vec<&str> = reasons.iter().map(|clause| &*clause.reason).collect();
     if let Some(missing) = missing_cpu(cx, target, &vmi.node) {

@@ -137,7 +137,8 @@ fn pods_to_move(
     load: &NodeCapacity,
     threshold: f64,
 ) -> Option<String> {
-    let mut rest = (load.cpu.requested, load.memory.requested);
+    let mut cpu = load.cpu.requested;
+    let mut memory = load.memory.requested;
     let mut names: Vec<String> = Vec::new();
     for pod in pods
         .iter()
@@ -145,11 +146,12 @@ fn pods_to_move(
         .take(MAX_NAMED)
     {
         let requests = RequestTotals::of(pod);
-        rest = (rest.0.minus(requests.cpu), rest.1.minus(requests.memory));
+        cpu = cpu.minus(requests.cpu);
+        memory = memory.minus(requests.memory);
         names.push(display_name(cx, pod));
         let shares = [
-            rest.0.share_of(load.cpu.allocatable),
-            rest.1.share_of(load.memory.allocatable),
+            cpu.share_of(load.cpu.allocatable),
+            memory.share_of(load.memory.allocatable),
         ];
         if shares.into_iter().flatten().all(|share| share < threshold) {
             return Some(names.join(", "));

@@ -63,7 +63,7 @@ impl<'a> Failure<'a> {
 
     /// Returns the setting that names a path, or the longest directory above it.
     pub(super) fn setting_with(&self, path: &str) -> Option<&Setting> {
-        let prefixes = || std::iter::successors(Some(path), |path| Some(path.rsplit_once('/')?.0));
+        let prefixes = || std::iter::successors(Some(path), |path| path.rsplit_once('/').map(|(dir, _)| dir));
         let whole = prefixes().find_map(|prefix| {
             let below = format!("{prefix}/");
             let ends_there =

@@ -100,10 +100,11 @@ fn mounted_elsewhere(cx: &Context<'_>, failure: &Failure<'_>, path: &str) -> Opt
 fn relative(failure: &Failure<'_>) -> Option<Lead> {
     let is_missing = |file: &&File<'_>| failure.error.quoted().contains(&file.name());
     let file = failure.files().find(is_missing)?;
+    let (directory, _) = file.path.rsplit_once('/')?;
     let lead = Lead::new(causes::FILE_MOUNTED_ELSEWHERE, confidence::STRONG)
         .on(&failure.mount_at(&file.path)?)
         .with("file", file.name())
-        .with("directory", file.path.rsplit_once('/')?.0)
+        .with("directory", directory)
         .with("actual", &file.path);
     Some(lead)
 }

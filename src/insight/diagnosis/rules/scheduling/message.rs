@@ -46,7 +46,8 @@ pub(crate) fn clauses(message: &str) -> (u32, Vec<Clause>) {
 /// boilerplate.
 #[must_use]
 pub fn unplaced(message: &str) -> String {
-    let reasons = clauses(message).1.into_iter().map(|part| match part.nodes {
+    let (_, parts) = clauses(message);
+    let reasons = parts.into_iter().map(|part| match part.nodes {
         0 => part.reason,
         nodes => format!("{nodes} {}", part.reason),
     });

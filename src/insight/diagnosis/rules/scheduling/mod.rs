@@ -63,7 +63,8 @@ pub(crate) fn waits_for_cordoned(cx: &Context<'_>) -> bool {
     cx.inventory().pods.iter().any(|pod| {
         pod_stage::stage(cx, pod) == Stage::Unscheduled
             && scheduler_message(cx, pod).is_some_and(|signal| {
-                clauses(&signal.text).1.iter().any(|part| {
+                let (_, parts) = clauses(&signal.text);
+                parts.iter().any(|part| {
                     meaning(&part.reason).is_some_and(|(cause, _)| cause == causes::NODE_CORDONED)
                 })
             })
@@ -241,7 +242,7 @@ fn still_true(cx: &mut Context<'_>, pod: &Pod, signal: &Signal, all: Vec<Clause>
         "the scheduler's message is out of date",
     );
     let condition = pod.conditions.as_slice().condition("PodScheduled");
-    let mut latest = condition.map_or_else(Vec::new, |condition| clauses(&condition.message).1);
+    let (_, mut latest) = condition.map(|condition| clauses(&condition.message)).unwrap_or_default();
     latest = filters::with_taints(inventory, pod, latest);
     latest.retain(|clause| !outlook::is_outdated(inventory, pod, clause));
     let mut sources = [outlook::current_clauses(inventory, pod), latest, valid].into_iter();

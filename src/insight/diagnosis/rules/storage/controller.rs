@@ -31,7 +31,8 @@ const SIDECARS: [(&str, &[Operation]); 5] = [
 /// Returns the operations of a container that is one of the [`SIDECARS`].
 fn sidecar_operations(container: &Container) -> Option<&'static [Operation]> {
     let is_named = |name: &str| container.name.contains(name) || container.image.contains(name);
-    Some(SIDECARS.iter().find(|(name, _)| is_named(name))?.1)
+    let (_, operations) = SIDECARS.iter().find(|(name, _)| is_named(name))?;
+    Some(*operations)
 }
 
 /// Whether a container of a driver has a part in an operation.

@@ -159,8 +159,8 @@ fn describe(wait: &Wait<'_>) -> (String, &'static str) {
         Deleter::Cascade(_) if is_up_to_argocd => {
             ("the deletion of the Application".into(), "cascade")
         }
-        Deleter::Namespace(it) => (
-            format!("the deletion of namespace {}", it.meta.name()),
+        Deleter::Namespace(namespace) => (
+            format!("the deletion of namespace {}", namespace.meta.name()),
             "namespace",
         ),
         Deleter::Cascade(_) | Deleter::Collector(_) => ("the garbage collector".into(), "owner"),

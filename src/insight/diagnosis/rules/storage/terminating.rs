@@ -123,8 +123,8 @@ pub(crate) fn examine_user(cx: &mut Context<'_>, user: &Object) -> bool {
     let inventory = cx.inventory();
     let pvcs: Vec<Key> = match user {
         Object::Pod(_) | Object::Vm(_) => predecessor::pvcs_of(cx, user),
-        Object::Workload(it)
-            if it.template.claims().next().is_some() || !it.claim_templates.is_empty() =>
+        Object::Workload(workload)
+            if workload.template.claims().next().is_some() || !workload.claim_templates.is_empty() =>
         {
             predecessor::pvcs_of(cx, user)
         }

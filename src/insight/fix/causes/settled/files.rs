@@ -7,6 +7,7 @@ use crate::{
     domain::{
         edit::{FieldEdit, FieldPath},
         json::{items as list, text},
+        repo_path::{file_name, parent},
     },
     insight::fix::{
         target::{append, set},
@@ -82,16 +83,12 @@ impl<'t> Mounted<'t> {
     }
 }
 
-fn split(path: &str) -> (&str, &str) {
-    path.rsplit_once('/').unwrap_or(("", path))
-}
-
 /// Sets `subPath` to the file that is meant, or else offers the files.
 pub(super) fn sub_path(case: &Case<'_>) -> Option<Vec<Remedy>> {
     let mounted = Mounted::of(case)?;
     let mut files = mounted.files(case)?;
     let is_meant =
-        |file: &String| case.fact("near") == Some(file.as_str()) || file == split(mounted.at).1;
+        |file: &String| case.fact("near") == Some(file.as_str()) || file == file_name(mounted.at);
     if let Some(meant) = files.iter().position(is_meant) {
         files = vec![files.swap_remove(meant)];
     }
@@ -191,7 +188,7 @@ pub(super) fn add_mount(case: &Case<'_>) -> Option<Vec<Remedy>> {
         .flat_map(|other| list(&other.spec["volumeMounts"]));
     let shared =
         mounts.find(|mount| mount["name"] == volume && file.starts_with(text(&mount["mountPath"])));
-    let single = || json!({"name": volume, "mountPath": file, "subPath": split(file).1});
+    let single = || json!({"name": volume, "mountPath": file, "subPath": file_name(file)});
     let mount = shared.cloned().unwrap_or_else(single);
     let label = case.target.label(container.name);
     let summary = format!(
@@ -238,7 +235,7 @@ pub(super) fn writable_directory(case: &Case<'_>) -> Option<Vec<Remedy>> {
     let (container, file) = (case.container()?, case.fact("file")?);
     let label = case.target.label(container.name);
     let replaceable = replaceable_directory(file);
-    let parent = Some(split(file).0).filter(|parent| !parent.is_empty());
+    let parent = Some(parent(file)).filter(|parent| !parent.is_empty());
     let directory = replaceable.or(parent).unwrap_or(file);
     let mut edits = empty_dir(case, &container, directory, &json!({}));
     let mut note = format!(
@@ -248,7 +245,7 @@ pub(super) fn writable_directory(case: &Case<'_>) -> Option<Vec<Remedy>> {
         .mounts()
         .iter()
         .any(|mount| mount["mountPath"] == "/tmp");
-    if !has_tmp && split(directory).1 != "tmp" {
+    if !has_tmp && file_name(directory) != "tmp" {
         edits.extend(empty_dir(case, &container, "/tmp", &json!({})));
         note.push_str(" /tmp gets one too, because most programs write there.");
     }

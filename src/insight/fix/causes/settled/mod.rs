@@ -62,11 +62,8 @@ impl Case<'_> {
     /// Returns the failing container, as the manifest declares it.
     fn container(&self) -> Option<TemplateContainer<'_>> {
         let failing = || {
-            Some(
-                &*container_of(self.inventory, self.cause, self.grounds.container())?
-                    .1
-                    .name,
-            )
+            let (_, container) = container_of(self.inventory, self.cause, self.grounds.container())?;
+            Some(&*container.name)
         };
         self.target
             .container(self.fact("container").or_else(failing)?)

@@ -227,7 +227,7 @@ fn references<'m>(case: &Case<'m>, fields: &[Field], name: &str) -> Vec<Referenc
         }
         for (key, child) in value.as_object().into_iter().flatten() {
             let path = path.clone().keys(&[key]);
-            let is_field = |field: &Field| field.0 == parent && field.1 == key;
+            let is_field = |&(mapping, field): &Field| mapping == parent && field == key;
             match *child == name && fields.iter().any(is_field) {
                 true => found.push(Reference {
                     path,

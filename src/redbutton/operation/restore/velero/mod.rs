@@ -128,7 +128,7 @@ impl Part<'_> {
     /// The volumes whose files Velero writes through a pod, each with the name of that pod.
     fn file_copies(&self) -> impl Iterator<Item = (&CopiedVolume, &Text)> {
         let volumes = self.volumes.iter().filter(|it| !it.is_of_vm_pod);
-        volumes.filter_map(|volume| Some((volume, &volume.through.as_ref()?.0)))
+        volumes.filter_map(|volume| volume.through.as_ref().map(|(pod, _)| (volume, pod)))
     }
 
     fn check_has_copy(&self) -> Result<(), String> {

@@ -120,7 +120,10 @@ pub(super) fn of_scale_down(
 ) {
     let mut pods = pods_of(cx, workload);
     if workload.kind == WorkloadKind::StatefulSet {
-        let ordinal = |pod: &Pod| pod.meta.name().rsplit_once('-')?.1.parse().ok();
+        let ordinal = |pod: &Pod| {
+        let (_, number) = pod.meta.name().rsplit_once('-')?;
+        number.parse().ok()
+        };
         pods.retain(|pod| ordinal(pod).is_none_or(|it| !workload.ordinals(left).contains(&it)));
     } else if left > 0 {
         // The controller chooses, and keeps the pods that run.

@@ -54,7 +54,7 @@ pub(super) fn slow(call: &Call<'_>) -> Lead {
         name.contains("timeout")
             .then(|| (!name.contains("read"), setting))
     });
-    let setting = timeouts.min_by_key(|pair| pair.0).map(|pair| pair.1);
+    let setting = timeouts.min_by_key(|(is_other, _)| *is_other).map(|(_, setting)| setting);
     Lead::new(causes::ANSWER_TOO_SLOW, confidence::STRONG)
         .with_some("endpoint", call.target().map(|target| &target.at))
         .with_some("timeout", setting.map(|setting| setting.evidence().quote))

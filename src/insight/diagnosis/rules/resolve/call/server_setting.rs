@@ -182,7 +182,7 @@ fn served_secret(cx: &Context<'_>, call: &Call<'_>) -> Option<(ObjectRef, Eviden
                 .any(|word| text.contains(word));
             is_certificate.then(|| (secret(&source.name), mounted.evidence()))
         });
-        let first = secrets.next()?;
-        secrets.all(|other| other.0 == first.0).then_some(first)
+        let (first, evidence) = secrets.next()?;
+        secrets.all(|(other, _)| other == first).then_some((first, evidence))
     })
 }

@@ -17,7 +17,10 @@ pub(super) fn injected(cx: &Context<'_>, failure: &Failure<'_>) -> Option<Lead> 
     if failure.pod.spec.disables_service_links || !failure.error.has(&BAD_VALUE) {
         return None;
     }
-    let by_value = || cx.service_at(text.split_once("tcp://")?.1.split(':').next()?);
+    let by_value = || {
+    let (_, address) = text.split_once("tcp://")?;
+    cx.service_at(address.split(':').next()?)
+    };
     let service = by_value().or_else(|| {
         let variable = placeholders::variable(text)?.to_lowercase();
         let name = variable.strip_suffix("_port")?.replace('_', "-");
