@@ -103,7 +103,7 @@ fn print_sections(sections: Vec<Section>) {
         for statement in statements {
             let mut symbol = statement
                 .symbol()
-                .map_or_else(String::new, |it| format!("{it} "));
+                .map_or_else(String::new, |symbol| format!("{symbol} "));
             // masked whole, because a secret may span two rows
             let (text, inset) = (redacted(clean(&statement.text)), width(&symbol));
             let rows = match columns {

@@ -61,7 +61,7 @@ fn capacity_report(ctx: &Ctx, snapshot: &Snapshot) -> Result<Arc<CapacityReport>
     let text = output::capacity::overview(&overview, &forecasts, false);
     let sentences = forecasts.sentences().into_iter();
     let sentences =
-        sentences.map(|(level, text, about)| (level, text, about.map(|it| it.object(inventory))));
+        sentences.map(|(level, text, about)| (level, text, about.map(|about| about.object(inventory))));
     Ok(Arc::new(CapacityReport::new(
         &overview,
         &ctx.profile,

@@ -306,7 +306,7 @@ let Some(cause) = diagnosis
         let Some(live) = inventory
             .apps
             .get(&app.key)
-            .filter(|it| it.sync != SyncStatus::Synced || it.error().is_some())
+            .filter(|live| live.sync != SyncStatus::Synced || live.error().is_some())
         else {
             return Ok(Vec::new());
         };

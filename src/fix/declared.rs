@@ -33,7 +33,7 @@ impl Fixer {
         let found = self.in_checkouts(live, move |checkouts, target| {
             let manifest = gitops::deployed_manifest(checkouts, target).ok().flatten();
             let manifest = manifest.or_else(|| last_applied(target, &field));
-            Ok(manifest.map_or(InGit::NotRead, |it| value(target, &it, &field)))
+            Ok(manifest.map_or(InGit::NotRead, |manifest| value(target, &manifest, &field)))
         });
         found.await.unwrap_or_default()
     }

@@ -196,7 +196,7 @@ impl Fixer {
     ) -> Result<PreparedFix, FixError> {
         let name = location.file.clone();
         let before = Checkout::open(&location.checkout)
-            .and_then(|it| it.file_at("HEAD", &name))
+            .and_then(|checkout| checkout.file_at("HEAD", &name))
             .map_err(SourceError::from)?;
         let after = tokio::fs::read_to_string(location.checkout.join(&name))
             .await

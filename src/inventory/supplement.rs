@@ -36,7 +36,7 @@ impl Inventory {
     /// Replaces the objects of a kind, in one namespace unless it is empty.
     pub(crate) fn replace_all(&mut self, kind: &str, namespace: &str, objects: Vec<Object>) {
         if let Some(kind) = Kind::parse(kind) {
-            let keys = objects.iter().map(|it| it.meta().key.clone()).collect();
+            let keys = objects.iter().map(|object| object.meta().key.clone()).collect();
             let namespace = (!namespace.is_empty()).then(|| namespace.into());
             self.apply(Update::Listed {
                 kind,
@@ -47,7 +47,7 @@ impl Inventory {
             let known = self.objects_of_kind(kind);
             for object in known
                 .iter()
-                .filter(|it| namespace.is_empty() || it.key.namespace == namespace)
+                .filter(|object| namespace.is_empty() || object.key.namespace == namespace)
             {
                 self.forget(object);
             }

@@ -55,7 +55,7 @@ impl<'a> Entry<'a> {
         let indicator = self.value.rsplit(' ').next().unwrap_or_default();
         let is_tagged = self.value.starts_with(['!', '&']) || indicator == self.value;
         let modifiers = indicator.strip_prefix(['|', '>']);
-        is_tagged && modifiers.is_some_and(|it| it.chars().all(|c| "+-123456789".contains(c)))
+        is_tagged && modifiers.is_some_and(|modifiers| modifiers.chars().all(|c| "+-123456789".contains(c)))
     }
 }
 

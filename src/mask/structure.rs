@@ -134,7 +134,7 @@ if nesting == Nesting::File { self.section = None; }
     }
 
     fn reads_file(&self) -> bool {
-        self.is_file || self.open.iter().any(|(.., it)| *it == Nesting::File)
+        self.is_file || self.open.iter().any(|(.., nesting)| *nesting == Nesting::File)
     }
 
     /// Returns the field that encloses the current line.

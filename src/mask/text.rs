@@ -70,8 +70,8 @@ pub(super) fn secrets_in_message(text: &str) -> Vec<Range<usize>> {
         // A title starts with its namespace: `external-secrets: 1Password Connect is down`.
         let starts_sentence = text
             .get(..secret.start)
-            .is_some_and(|it| it.ends_with(": "))
-            && text.get(secret.end..).is_some_and(|it| it.starts_with(' '));
+            .is_some_and(|before| before.ends_with(": "))
+            && text.get(secret.end..).is_some_and(|after| after.starts_with(' '));
         !(is_masked || (is_ambiguous && (starts_sentence || is_object_name(value))))
     };
     let mut found = find(text, signs, keep);

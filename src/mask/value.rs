@@ -152,9 +152,9 @@ let range = match in_quotes {
     };
     let value = text.get(range)?;
     // The default of a variable: `${DB:-x}`, or `${DB:x}` in Spring.
-    let reference = value.strip_prefix("${").and_then(|it| it.strip_suffix('}'));
+    let reference = value.strip_prefix("${").and_then(|rest| rest.strip_suffix('}'));
     let default = reference
-        .and_then(|it| it.split_once(':'))
+        .and_then(|reference| reference.split_once(':'))
         .filter(|(variable, default)| {
             !variable.contains(char::is_lowercase) && !default.starts_with('?')
         });

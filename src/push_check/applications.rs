@@ -82,11 +82,11 @@ impl Checker {
         let served = self
             .inventory
             .discovered_kinds()
-            .filter(|(it, _)| !it.version.is_empty());
-        let versions = served.flat_map(|(it, _)| {
+            .filter(|(resource, _)| !resource.version.is_empty());
+        let versions = served.flat_map(|(resource, _)| {
             [
-                format!("{}/{}", it.api_version(), it.kind),
-                it.api_version(),
+                format!("{}/{}", resource.api_version(), resource.kind),
+                resource.api_version(),
             ]
         });
         let mut release = self.inventory.identity.kubernetes.split(['+', '-']);

@@ -41,8 +41,8 @@ fn namespaces(syncs: &Syncs) -> BTreeSet<Text> {
     syncs
         .changed()
         .chain(syncs.removed())
-        .filter(|it| it.sync.is_here)
-        .map(|it| namespace(it.manifest()).into())
+        .filter(|changed| changed.sync.is_here)
+        .map(|changed| namespace(changed.manifest()).into())
         .collect()
 }
 
@@ -81,7 +81,7 @@ impl Checker {
             before.replace_all(Kind::EndpointSlice.as_str(), namespace, Vec::new());
         }
         let mut after = before.clone();
-        for removed in syncs.removed().filter(|it| it.sync.is_here) {
+        for removed in syncs.removed().filter(|removed| removed.sync.is_here) {
             future::remove(&mut after, removed.before);
         }
         for change in syncs.changed().chain(syncs.removed()) {
@@ -112,9 +112,9 @@ impl Checker {
     async fn with_references(&self, syncs: &Syncs) -> Inventory {
         let changed: Vec<_> = syncs
             .applied()
-            .filter(|it| it.sync.is_here && (it.before != it.after || it.sync.is_live))
+            .filter(|applied| applied.sync.is_here && (applied.before != applied.after || applied.sync.is_live))
             .collect();
-        let objects = changed.iter().flat_map(|it| decode(it.after).objects);
+        let objects = changed.iter().flat_map(|applied| decode(applied.after).objects);
         let required: BTreeSet<ObjectRef> = objects
             .flat_map(|object| {
                 let needs = preview::needs(&object).into_iter();
@@ -124,12 +124,12 @@ impl Checker {
                 }
                 needed
             })
-            .filter(|needed| syncs.find(needed).is_none_or(|it| it.before.is_null()))
+            .filter(|needed| syncs.find(needed).is_none_or(|applied| applied.before.is_null()))
             .collect();
         let with_pods = changed
             .iter()
-            .filter(|it| pod_of(it.after).is_some())
-            .map(|it| namespace(it.after));
+            .filter(|applied| pod_of(applied.after).is_some())
+            .map(|applied| namespace(applied.after));
         let with_sccs = with_pods
             .filter(|namespace| !self.has_cluster || scc::apply_in(&self.inventory, namespace));
         let mut details: BTreeSet<DetailKey> = with_sccs.flat_map(scc::grant_lists).collect();
@@ -261,8 +261,8 @@ impl Checker {
         });
         let services = syncs
             .removed()
-            .filter(|it| it.sync.is_here && kind(it.before) == "Service");
-        new.extend(services.flat_map(|it| preview::abandoned_clients(before, after, &it.object())));
+            .filter(|removed| removed.sync.is_here && kind(removed.before) == "Service");
+        new.extend(services.flat_map(|removed| preview::abandoned_clients(before, after, &removed.object())));
         new
     }
 

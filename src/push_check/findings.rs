@@ -183,8 +183,8 @@ impl Checker {
                 [&other.key.namespace, &other.key.name].contains(&&object.key.namespace)
             };
             let cause = all()
-                .find(|it| it.object() == object)
-                .or_else(|| all().find(|it| is_near(it.object())))
+                .find(|changed| changed.object() == object)
+                .or_else(|| all().find(|changed| is_near(changed.object())))
                 .or_else(|| all().next());
             let fate = cause
                 .filter(|cause| cause.object() == object)
@@ -199,7 +199,7 @@ impl Checker {
                 message.push_str(". With the options Force and Replace, each sync deletes it");
             }
             let place =
-                cause.and_then(|it| locate(diff, it.index, &(it.object(), FieldPath::default())));
+                cause.and_then(|cause| locate(diff, cause.index, &(cause.object(), FieldPath::default())));
             report.add(
                 (CheckKind::Data, Severity::critical_if(is_unsaved)),
                 object,
@@ -218,7 +218,7 @@ impl Checker {
                 .filter(|sync| sync.before != sync.after)
                 .flat_map(|sync| side(sync).values());
             let manifests: Vec<_> = changed
-                .filter(|it| kind(it) != "CustomResourceDefinition")
+                .filter(|manifest| kind(manifest) != "CustomResourceDefinition")
                 .map(|manifest| ("", manifest))
                 .collect();
             if manifests.is_empty() {
@@ -230,8 +230,8 @@ impl Checker {
             .findings;
             found
                 .into_iter()
-                .filter(|it| it.suppressed.is_none())
-                .map(|it| (it.id, it.object))
+                .filter(|finding| finding.suppressed.is_none())
+                .map(|finding| (finding.id, finding.object))
                 .collect()
         };
         findings(|sync| &sync.after)

@@ -45,7 +45,7 @@ pub(super) async fn examine(syncs: &Syncs) -> Vec<ObjectResult> {
     }
     let checks: Vec<_> = new
         .into_iter()
-        .map(|(image, (it, path))| judge(it, path, image).boxed())
+        .map(|(image, (changed, path))| judge(changed, path, image).boxed())
         .collect();
     stream::iter(checks)
         .buffered(CONCURRENT_IMAGES)

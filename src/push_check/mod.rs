@@ -150,11 +150,11 @@ impl Checker {
             return Vec::new();
         }
         let versions = self.versions(syncs).boxed().await;
-        let is_judged = |it: &Changed<'_>| it.before != it.after || it.sync.is_live;
+        let is_judged = |changed: &Changed<'_>| changed.before != changed.after || changed.sync.is_live;
         let checks: Vec<_> = syncs
             .applied()
             .filter(is_judged)
-            .map(|it| self.examine_object(it, syncs, &versions).boxed())
+            .map(|changed| self.examine_object(changed, syncs, &versions).boxed())
             .collect();
         let mut results: Vec<ObjectResult> = stream::iter(checks)
             .buffered(CONCURRENT_OBJECTS)

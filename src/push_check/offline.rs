@@ -102,9 +102,9 @@ let is_guarded = !deletion.is_elsewhere && self.last_guard.as_ref().is_some_and(
 fn deletions(diff: &RepoDiff, syncs: &Syncs) -> Vec<Deletion> {
     let predicted = losses::deleted_volumes(syncs)
         .into_iter()
-        .map(|it| Deletion {
-            is_automatic: it.is_automatic,
-            ..Deletion::of(diff, it.cause, it.manifest, it.how)
+        .map(|volume| Deletion {
+            is_automatic: volume.is_automatic,
+            ..Deletion::of(diff, volume.cause, volume.manifest, volume.how)
         });
     let removed = syncs
         .objects()

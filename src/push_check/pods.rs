@@ -57,7 +57,7 @@ let Some(after) = pod_of(change.after)
         let within = namespace(change.after);
         let grants: Vec<&Value> = syncs
             .changed_in(within, &GRANTS)
-            .map(|it| it.after)
+            .map(|grant| grant.after)
             .collect();
         if change.before["spec"] == change.after["spec"] && grants.is_empty() {
             return Vec::new();
@@ -264,7 +264,7 @@ let awaited = prerequisite.map(kind);
     async fn all_of(&self, wanted: Kind, within: &str, syncs: &Syncs) -> Lookup<Vec<Value>> {
         let mut objects = self.inventory.objects_of_kind(wanted.as_str());
         objects.retain(|object| {
-            object.key.namespace == within && !syncs.removed().any(|it| it.object() == *object)
+            object.key.namespace == within && !syncs.removed().any(|removed| removed.object() == *object)
         });
         let mut all = readable(
             &self.ctx,
@@ -278,10 +278,10 @@ let awaited = prerequisite.map(kind);
         }
         let declared = syncs
             .applied()
-            .filter(|it| it.sync.is_here)
-            .map(|it| it.after)
+            .filter(|applied| applied.sync.is_here)
+            .map(|changed| changed.after)
             .chain(syncs.others.iter().map(|(_, other)| other));
-        for manifest in declared.filter(|it| kind(it) == wanted.as_str() && namespace(it) == within)
+        for manifest in declared.filter(|declared| kind(declared) == wanted.as_str() && namespace(declared) == within)
         {
             all.entry(object_of(manifest))
                 .or_insert_with(|| manifest.clone())["spec"] = manifest["spec"].clone();

@@ -113,11 +113,11 @@ impl CheckReport {
             check,
         };
         if !self.findings.contains(&finding) {
-            let rank = |it: &PushFinding| {
+            let rank = |finding: &PushFinding| {
                 (
-                    it.severity,
-                    it.check == CheckKind::Rendering,
-                    it.check == CheckKind::Data,
+                    finding.severity,
+                    finding.check == CheckKind::Rendering,
+                    finding.check == CheckKind::Data,
                 )
             };
             let at = self

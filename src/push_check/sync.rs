@@ -59,14 +59,14 @@ impl Checker {
         let is_synced = |object: &ObjectRef| {
             app.resources
                 .iter()
-                .any(|it| it.sync == SyncStatus::Synced && is_rendered_as(&it.reference(), object))
+                .any(|resource| resource.sync == SyncStatus::Synced && is_rendered_as(&resource.reference(), object))
         };
         for sync in &mut syncs.all {
-            let settled = sync.after.values().filter(|it| {
-                is_synced(&object_of(it)) && it["metadata"]["ownerReferences"].is_null()
+            let settled = sync.after.values().filter(|manifest| {
+                is_synced(&object_of(manifest)) && manifest["metadata"]["ownerReferences"].is_null()
             });
             sync.before
-                .extend(settled.map(|it| (object_of(it), it.clone())));
+                .extend(settled.map(|manifest| (object_of(manifest), manifest.clone())));
         }
         let has_failed = app.error().is_some()
             || app.is_retrying()
@@ -75,28 +75,28 @@ impl Checker {
                 .as_ref()
                 .is_some_and(|sync| matches!(sync.phase, Phase::Failed | Phase::Error));
         let mut results = self.examine(&syncs).await;
-        results.retain(|it| match it.cause {
+        results.retain(|result| match result.cause {
             Some(causes::SYNC_CHANGES_NOTHING | causes::STALE_OWNER) => {
-                it.is_refusal() && !has_failed
+                result.is_refusal() && !has_failed
             }
-            _ => it.fails_sync(),
+            _ => result.fails_sync(),
         });
         quote_as_written(&mut results, &diff);
-        results.sort_by_key(|it| std::cmp::Reverse(it.severity));
-        let defect = |it: &ObjectResult| SyncDefect {
+        results.sort_by_key(|result| std::cmp::Reverse(result.severity));
+        let defect = |result: &ObjectResult| SyncDefect {
             app: app.reference(),
-            place: locate(&diff, it.sync, &it.place),
-            field: Some(it.place.clone()),
-            cause: it.cause.unwrap_or(causes::MANIFEST_REFUSED),
-            message: it.message(),
+            place: locate(&diff, result.sync, &result.place),
+            field: Some(result.place.clone()),
+            cause: result.cause.unwrap_or(causes::MANIFEST_REFUSED),
+            message: result.message(),
             replaces_cause: app
                 .operation
                 .as_ref()
                 .is_some_and(|sync| sync.revision != app.revision),
-            repair: it.repair.as_ref().and(
+            repair: result.repair.as_ref().and(
                 results
                     .iter()
-                    .filter(|other| other.object == it.object)
+                    .filter(|other| other.object == result.object)
                     .filter_map(|other| other.repair.clone())
                     .reduce(Repair::and),
             ),

@@ -213,12 +213,12 @@ fn write_log(path: &Path, log: &IncidentLog, mut lines: Vec<String>) -> io::Resu
         version: VERSION,
         ..StoredLine::default()
     };
-    let incidents = log.episodes.iter().map(|it| StoredLine {
-        incident: Some(it.clone()),
+    let incidents = log.episodes.iter().map(|episode| StoredLine {
+        incident: Some(episode.clone()),
         ..blank()
     });
-    let periods = log.watched.iter().map(|it| StoredLine {
-        watched: Some(*it),
+    let periods = log.watched.iter().map(|period| StoredLine {
+        watched: Some(*period),
         ..blank()
     });
     for line in incidents.chain(periods).chain([StoredLine {

@@ -58,7 +58,7 @@ pub(super) fn follow(app: &mut App, seen: Seen) {
     } = &mut app.derived.keeping;
     if let Some(holds) = seen
         .guard_holds
-        .filter(|it| before.guard_holds != Some(*it))
+        .filter(|holds| before.guard_holds != Some(*holds))
     {
         app.outbox.push(Job::RememberGuard(holds));
     }

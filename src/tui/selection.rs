@@ -28,7 +28,7 @@ pub(crate) fn current(app: &App) -> Option<ObjectRef> {
         Some(Screen::Fix(id)) => app.fixes.get(id).map(|fix| fix.object()),
         Some(Screen::Guide(guide)) => Some(guide.current().map_or_else(
             || guide.subject.clone(),
-            |cause| Rescue::of(app, cause).map_or_else(|| cause.object.clone(), |it| it.pv),
+            |cause| Rescue::of(app, cause).map_or_else(|| cause.object.clone(), |rescue| rescue.pv),
         )),
     }
 }

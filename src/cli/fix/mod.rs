@@ -192,7 +192,7 @@ async fn fix(args: &FixArgs, ctx: &Ctx, secrets: &SecretAccess) -> Result<Exit, 
                 Err(err) => report.error = Some(format!("nothing was changed: {err}")),
             }
         }
-        let is_committed = report.result.as_ref().is_some_and(|it| it.commit.is_some());
+        let is_committed = report.result.as_ref().is_some_and(|result| result.commit.is_some());
         if args.push && (is_committed || is_resumed) {
             match change::make(ctx, &fixer, &gate, GitChange::Push, fix).await {
                 Ok(result) => report.push = Some(result.outcome),

@@ -46,7 +46,7 @@ let cause = found.first()?;
         (!revisions.is_empty()).then(|| Self {
             runbook: cause.runbook.clone(),
             object: inventory.workload_of(&cause.object),
-            has_log: cause.evidence.iter().any(|it| it.log.is_some()),
+            has_log: cause.evidence.iter().any(|evidence| evidence.log.is_some()),
             revisions,
         })
     }
@@ -75,7 +75,7 @@ impl Traces {
             scan.incidents
                 .iter()
                 .take(QUICK_INCIDENTS)
-                .map(|it| &it.subject),
+                .map(|incident| &incident.subject),
         );
         let wanted: Vec<_> = subjects
             .filter_map(|subject| {

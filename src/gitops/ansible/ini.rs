@@ -25,7 +25,7 @@ pub(super) fn read(file: &Rc<File>, inventory: &mut Inventory) -> Result<(), Ini
         }
         let at = Position::Line(file.clone(), line);
         let error = |expected| IniError { line, expected };
-        if let Some((heading, _)) = text.strip_prefix('[').and_then(|it| it.split_once(']')) {
+        if let Some((heading, _)) = text.strip_prefix('[').and_then(|rest| rest.split_once(']')) {
             (group, section) = heading.split_once(':').unwrap_or((heading, "hosts"));
             continue;
         }

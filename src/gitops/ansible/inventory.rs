@@ -115,7 +115,7 @@ impl Inventory {
         layers.push([listing.variables.clone(), reader.of("host_vars", name)].concat());
         let mut winners: BTreeMap<&String, (usize, &Variable)> = BTreeMap::new();
         for (level, layer) in layers.iter().enumerate() {
-            winners.extend(layer.iter().map(|it| (&it.name, (level, it))));
+            winners.extend(layer.iter().map(|variable| (&variable.name, (level, variable))));
         }
         let variables = winners.into_values().flat_map(|(level, variable)| {
             let leaves = variable.flattened().into_iter();

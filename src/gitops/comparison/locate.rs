@@ -43,8 +43,8 @@ impl RepoDiff {
                 let written = || {
                     tree.applications()
                         .iter()
-                        .find(|it| it.kind() == kind(app.manifest()) && it.name == app.name())
-                        .map(|it| &it.path)
+                        .find(|listed| listed.kind() == kind(app.manifest()) && listed.name == app.name())
+                        .map(|listed| &listed.path)
                 };
                 let (draft, file) = (
                     tree.draft(),
@@ -105,12 +105,12 @@ impl RepoDiff {
         let manifest = build
             .objects
             .iter()
-            .filter(|it| likeness(it).is_some())
-            .max_by_key(|it| likeness(it))?;
+            .filter(|object| likeness(object).is_some())
+            .max_by_key(|object| likeness(object))?;
         if let Some((_, file)) = build
             .templates
             .iter()
-            .find(|(it, _)| is_it(&it.kind, &it.key.name))
+            .find(|(rendered, _)| is_it(&rendered.kind, &rendered.key.name))
         {
             return Some((
                 file.clone(),
@@ -130,8 +130,8 @@ impl RepoDiff {
         });
         let traced = all
             .iter()
-            .filter(|it| likeness(&it.value).is_some())
-            .max_by_key(|it| likeness(&it.value))?;
+            .filter(|candidate| likeness(&candidate.value).is_some())
+            .max_by_key(|candidate| likeness(&candidate.value))?;
         let place = place_of(all, traced, path);
         let file = place.file.clone()?;
         let draft = self.checkouts.draft(tree.checkout.clone(), &Value::Null);

@@ -131,8 +131,8 @@ impl RepoDiff {
             let beside = |all: &[DroppedPvc]| -> Vec<ObjectRef> {
                 let near = all
                     .iter()
-                    .filter(|it| parent(&it.file) == parent(&volume.file));
-                near.map(|it| object_of(&it.manifest)).collect()
+                    .filter(|pvc| parent(&pvc.file) == parent(&volume.file));
+                near.map(|pvc| object_of(&pvc.manifest)).collect()
             };
             let remaining = beside(&after);
             // A name that is a template may only have been written in another way.
@@ -140,7 +140,7 @@ impl RepoDiff {
                 || name(&volume.manifest).contains("{{") && remaining.len() >= beside(&before).len()
                 || self.still_renders(volume)
         };
-        before.iter().filter(|it| !remains(it)).cloned().collect()
+        before.iter().filter(|pvc| !remains(pvc)).cloned().collect()
     }
 
     /// Whether an Application that has read a file still has its object, as when that file was a patch.

@@ -176,7 +176,7 @@ fn lock(declared: &mut [Value], mut locked: Vec<Value>) {
         let Some(entry) = locked.iter().position(has_name).map(|at| locked.remove(at)) else {
             continue;
         };
-        let [ours, theirs] = [&*dependency, &entry].map(|it| text(&it["repository"]));
+        let [ours, theirs] = [&*dependency, &entry].map(|side| text(&side["repository"]));
         let is_current = ours.starts_with('@')
             || ours.starts_with("alias:")
             || ours.trim_end_matches('/') == theirs.trim_end_matches('/');

@@ -87,8 +87,8 @@ impl Layout {
         self.repo.write(file, text);
         let head = self.repo.commit();
         let sources = self.sources.as_array().unwrap().iter();
-        let revisions = sources.map(|it| {
-            if it["chart"].is_null() {
+        let revisions = sources.map(|source| {
+            if source["chart"].is_null() {
                 &*synced
             } else {
                 "1.0.0"

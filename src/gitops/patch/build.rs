@@ -274,7 +274,7 @@ fn restart_note(
             "The generated ConfigMap gets a new name, so the workloads that use it roll out.";
         return Some(note.into());
     }
-    let restarts = |object: &Value| derived.iter().any(|it| it.restarts(&reference(object)));
+    let restarts = |object: &Value| derived.iter().any(|other| other.restarts(&reference(object)));
     if !after.objects.iter().any(restarts) {
         let note = "A changed ConfigMap restarts no pod: after the sync, restart those that read it only when they start.";
         return Some(note.into());

@@ -168,7 +168,7 @@ fn remove(draft: &mut Draft, existing: Traced) -> Result<Place, SourceError> {
     if let Some((list, entry)) = &existing.listed {
         let documents = draft.documents(list.file.as_deref().unwrap_or_default())?;
         let entries = documents.first().and_then(|root| list.path.get(root));
-        let index = entries.and_then(|all| items(all).iter().position(|it| it == entry));
+        let index = entries.and_then(|all| items(all).iter().position(|listed| listed == entry));
         if let Some(index) = index {
             draft.write(&list.index(index), EditOp::Remove)?;
         }

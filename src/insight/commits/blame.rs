@@ -58,8 +58,8 @@ pub(crate) fn involved(
     let quoted = cause
         .evidence
         .iter()
-        .filter(|it| it.supports)
-        .map(|it| &it.object);
+        .filter(|evidence| evidence.supports)
+        .map(|evidence| &evidence.object);
     let all = [&cause.object]
         .into_iter()
         .chain(quoted)
@@ -119,21 +119,21 @@ impl Failure {
             involved(inventory, diagnosis, cause),
             cause.confidence >= confidence::CONFIRMED,
         );
-        let evidence = || cause.evidence.iter().filter(|it| it.supports);
-        let has_log = evidence().any(|it| it.from == Origin::Log);
+        let evidence = || cause.evidence.iter().filter(|evidence| evidence.supports);
+        let has_log = evidence().any(|evidence| evidence.from == Origin::Log);
         // Beside a log, the fields are only leads, such as what the last rollout changed.
-        let quotes = evidence().filter(|it| is_confirmed || !has_log || it.from == Origin::Log);
+        let quotes = evidence().filter(|evidence| is_confirmed || !has_log || evidence.from == Origin::Log);
         let config = live
             .get(&objects[0])
             .map(references)
             .unwrap_or_default()
             .into_iter()
-            .filter(|it| matches!(&*it.kind, "ConfigMap" | "Secret"));
+            .filter(|used| matches!(&*used.kind, "ConfigMap" | "Secret"));
         let symptoms = objects
             .iter()
-            .filter(|it| it.kind != "Node" && it.kind != "Application")
+            .filter(|object| object.kind != "Node" && object.kind != "Application")
             .flat_map(|object| timeline(inventory, Some(object), &[]))
-            .filter(|it| it.kind.is_symptom());
+            .filter(|entry| entry.kind.is_symptom());
         let synced = inventory.apps.iter().filter(|app| !app.history.is_empty());
         let mut failure = Self {
             now,
@@ -143,8 +143,8 @@ impl Failure {
             own: [objects[0].clone()].into_iter().chain(config).collect(),
             hosts: objects
                 .iter()
-                .filter_map(|it| inventory.object(it))
-                .flat_map(|it| spec_of(&it).map(addresses::in_spec).unwrap_or_default())
+                .filter_map(|object| inventory.object(object))
+                .flat_map(|object| spec_of(&object).map(addresses::in_spec).unwrap_or_default())
                 .map(|address| address.host.to_string())
                 .collect(),
             needed: objects
@@ -153,10 +153,10 @@ impl Failure {
                 .flat_map(references)
                 .collect(),
             words: quotes
-                .flat_map(|it| words(&it.quote))
+                .flat_map(|evidence| words(&evidence.quote))
                 .map(String::from)
                 .collect(),
-            began: symptoms.map(|it| it.at).min(),
+            began: symptoms.map(|entry| entry.at).min(),
             compared: objects,
             cause: cause.clone(),
         };
@@ -239,7 +239,7 @@ if self.cause.fix.via != Via::Git { return None; }
 let mut named = Vec::new();
 let mut unnamed = Vec::new();
 for (object, manifest) in versions.after.iter() {
-            let is_among = |objects: &[ObjectRef]| objects.iter().any(|it| provides(manifest, it));
+            let is_among = |objects: &[ObjectRef]| objects.iter().any(|object| provides(manifest, object));
             let is_own = is_among(&self.own);
             let is_rival =
                 object.kind == "Application" && self.cause.id == causes::SHARED_RESOURCE_CONFLICT;
@@ -356,7 +356,7 @@ for (object, manifest) in versions.after.iter() {
                 [causes::DISK_FULL, causes::VOLUME_FILLING_UP].contains(&&*self.cause.id)
             }
             [.., "limits" | "requests", _] => {
-                self.cause.evidence.iter().any(|it| it.log.is_some())
+                self.cause.evidence.iter().any(|evidence| evidence.log.is_some())
                     || [causes::OOM_KILLED, causes::CPU_THROTTLED].contains(&&*self.cause.id)
             }
             _ => false,

@@ -63,7 +63,7 @@ fn is_guard(kind: &str, name: &str) -> bool {
 /// Whether Argo CD has found the guard in an Application's manifests.
 pub(crate) fn has_guard(app: &App) -> bool {
     let mut resources = app.resources.iter();
-    app.deploys_beside_itself() && resources.any(|it| is_guard(&it.kind, &it.name) && !it.prune)
+    app.deploys_beside_itself() && resources.any(|resource| is_guard(&resource.kind, &resource.name) && !resource.prune)
 }
 
 /// Returns the Application that has the guard in Git.
@@ -87,10 +87,10 @@ pub(crate) fn candidates(inventory: &Inventory) -> Vec<&App> {
     apps.sort_by_key(|app| {
         let has = |test: fn(&AppResource) -> bool| app.resources.iter().any(test);
         (
-            !has(|it| it.namespace.is_empty() && it.kind != "Namespace"),
+            !has(|resource| resource.namespace.is_empty() && resource.kind != "Namespace"),
             app.auto_sync.is_none(),
-            !has(|it| it.kind == Kind::StorageClass.as_str()),
-            !has(|it| it.kind == Kind::App.as_str()),
+            !has(|resource| resource.kind == Kind::StorageClass.as_str()),
+            !has(|resource| resource.kind == Kind::App.as_str()),
             app.meta.key.clone(),
         )
     });
@@ -145,7 +145,7 @@ pub(crate) fn check_project(app: &App, project: Option<&Value>) -> Result<(), Un
         return refuse("could not be read");
     };
     let matches =
-        |pattern: &Value, name| Pattern::new(text(pattern)).is_ok_and(|it| it.matches(name));
+        |pattern: &Value, name| Pattern::new(text(pattern)).is_ok_and(|pattern| pattern.matches(name));
     let lists = |list: &str, kind, name| {
         items(&spec[list]).iter().any(|entry| {
             matches(&entry["group"], GROUP)
@@ -180,11 +180,11 @@ pub(crate) fn check_nothing_pending(inventory: &Inventory, app: &App) -> Result<
         let pairs = app
             .sources
             .iter()
-            .flat_map(|own| other.sources.iter().map(move |it| (own, it)));
+            .flat_map(|own| other.sources.iter().map(move |theirs| (own, theirs)));
         let mut pairs = pairs.filter(|(own, _)| own.chart.is_empty());
         pairs.any(|(own, theirs)| {
             let [ours, their] =
-                [own, theirs].map(|it| it.revision.trim_start_matches("refs/heads/"));
+                [own, theirs].map(|source| source.revision.trim_start_matches("refs/heads/"));
             let is_default = |revision| matches!(revision, "" | "HEAD");
             same_repository(&own.repo, &theirs.repo)
                 && (ours == their || is_default(ours) || is_default(their))
@@ -193,10 +193,10 @@ pub(crate) fn check_nothing_pending(inventory: &Inventory, app: &App) -> Result<
     let pending = |other: &App| {
         let auto = other.auto_sync?;
 if !shares_branch(other) { return None; }
-        let waiting = other.resources.iter().find(|it| {
-            it.sync == SyncStatus::OutOfSync
-                && (auto.prune || !it.prune)
-                && !is_guard(&it.kind, &it.name)
+        let waiting = other.resources.iter().find(|resource| {
+            resource.sync == SyncStatus::OutOfSync
+                && (auto.prune || !resource.prune)
+                && !is_guard(&resource.kind, &resource.name)
         })?;
         Some(Unfit::Pending {
             app: other.meta.key.name.clone(),

@@ -338,7 +338,7 @@ pub(crate) fn for_undo(
 ) -> Result<Proposal, NoFix> {
     let generated: Vec<ObjectRef> = references(earlier)
         .into_iter()
-        .filter(|it| without_hash(&it.key.name).is_some())
+        .filter(|used| without_hash(&used.key.name).is_some())
         .collect();
     let fields = versions.before.keys().flat_map(|object| {
         differences(object, versions.as_ref())
@@ -348,7 +348,7 @@ pub(crate) fn for_undo(
     let fields = fields
         .filter(|(object, path)| {
             *object == undo.workload && path.key_names().starts_with(&TEMPLATE)
-                || generated.iter().any(|it| is_rendered_as(it, object))
+                || generated.iter().any(|config| is_rendered_as(config, object))
         })
         .collect();
     let summary = format!(

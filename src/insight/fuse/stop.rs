@@ -38,7 +38,7 @@ impl StopHook {
     /// present grace period.
     pub(crate) fn uploading(directory: &str, cache: Option<&str>, grace: Option<i64>) -> Self {
         let grace = grace.unwrap_or_default().max(GRACE_SECONDS);
-        let cache = cache.map_or_else(|| DEFAULT_CACHE.to_owned(), |it| shell_word(it).to_string());
+        let cache = cache.map_or_else(|| DEFAULT_CACHE.to_owned(), |cache| shell_word(cache).to_string());
         let script = format!(
             r#"left={}; while [ $((left -= 1)) -gt 0 ] && grep -rqs '"Dirty": true' {cache}/vfsMeta; do sleep 1; done; {}"#,
             grace - RESERVE_SECONDS,
@@ -55,10 +55,10 @@ impl StopHook {
         let (command, container) = (mount.command.as_ref()?, mount.container);
         let directory = &command.directory;
         let mut variables = container.env.iter();
-        let variable = variables.find(|it| it.name == "RCLONE_VFS_CACHE_MODE");
+        let variable = variables.find(|variable| variable.name == "RCLONE_VFS_CACHE_MODE");
         let may_cache = match (
             command.value("--vfs-cache-mode"),
-            variable.map(|it| &it.value),
+            variable.map(|variable| &variable.value),
         ) {
             (Some(mode), _) => mode != "off",
             (None, Some(EnvValue::Literal(mode))) => &**mode != "off",

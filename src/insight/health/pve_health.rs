@@ -150,7 +150,7 @@ pub(crate) fn components(state: &PveState, node: &str, profile: &Profile) -> Vec
         fill.map(|fill| Level::of(Some(fill.share()), warning, critical))
     };
     let thin_pools = found(&host.thin_pools).iter().map(|pool| {
-        let mut storages = state.storages.iter().filter(|it| *it.node == *node);
+        let mut storages = state.storages.iter().filter(|storage| *storage.node == *node);
         let has_storage = storages.any(|storage| storage.pool.as_ref() == Some(&pool.name));
         let data_level = level(pool.data);
         let metadata_level = level(pool.metadata);

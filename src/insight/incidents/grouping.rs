@@ -411,7 +411,7 @@ impl Group {
 
 /// Whether a cause shows only in the log of a container that ended, and the pod is ready again.
 pub(super) fn is_past(inventory: &Inventory, cause: &Cause) -> bool {
-    let logs = || cause.evidence.iter().filter_map(|it| it.log.as_ref());
+    let logs = || cause.evidence.iter().filter_map(|evidence| evidence.log.as_ref());
     logs().next().is_some_and(|first| {
         let pod = inventory.pods.find(&first.namespace, &first.pod);
         pod.is_some_and(|pod| pod.is_ready())

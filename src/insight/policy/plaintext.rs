@@ -88,7 +88,7 @@ pub(super) fn is_substituted(value: &str) -> bool {
     let is_enclosed = |(open, close): (&str, &str)| {
         let inner = value
             .strip_prefix(open)
-            .and_then(|it| it.strip_suffix(close));
+            .and_then(|rest| rest.strip_suffix(close));
         inner.is_some_and(is_name)
     };
     let is_variable = is_enclosed(("$", "")) && !value.contains(char::is_lowercase);

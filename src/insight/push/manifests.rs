@@ -322,8 +322,8 @@ pub(crate) fn stale_owner(change: Changed<'_>, inventory: &Inventory) -> Option<
 /// Finds the objects that a second Application begins to deploy. There is one result for each pair.
 pub(crate) fn shared_objects(syncs: &Syncs, inventory: &Inventory) -> Vec<ObjectResult> {
     let mut pairs: Vec<([String; 2], Changed<'_>, usize)> = Vec::new();
-    for change in syncs.changed().filter(|it| {
-        it.before.is_null() && it.sync.is_here && !it.sync.is_live && hook(it.after).is_empty()
+    for change in syncs.changed().filter(|changed| {
+        changed.before.is_null() && changed.sync.is_here && !changed.sync.is_live && hook(changed.after).is_empty()
     }) {
         let (object, own) = (change.object(), name(&change.sync.app));
         let rendered = syncs
@@ -350,7 +350,7 @@ pub(crate) fn shared_objects(syncs: &Syncs, inventory: &Inventory) -> Vec<Object
                     && app
                         .resources
                         .iter()
-                        .any(|it| !it.prune && it.reference() == object)
+                        .any(|resource| !resource.prune && resource.reference() == object)
             })
             .map(|app| app.meta.name().as_str());
         let live = live.filter(|app| syncs.all.iter().all(|sync| name(&sync.app) != *app));
@@ -367,9 +367,9 @@ pub(crate) fn shared_objects(syncs: &Syncs, inventory: &Inventory) -> Vec<Object
             None => pairs.push((pair, change, 0)),
         }
     }
-    let results = pairs.into_iter().map(|([first, second], it, more)| {
+    let results = pairs.into_iter().map(|([first, second], changed, more)| {
         let more = if more == 0 { String::new() } else { format!(" and {}", counted(more, "other object")) };
-        it.refused(CheckKind::Validation, format!("Applications {first} and {second} both deploy it{more}, so one of them stays OutOfSync")).warning().at(FieldPath::default())
+        changed.refused(CheckKind::Validation, format!("Applications {first} and {second} both deploy it{more}, so one of them stays OutOfSync")).warning().at(FieldPath::default())
     });
     results.collect()
 }
@@ -378,15 +378,15 @@ pub(crate) fn shared_objects(syncs: &Syncs, inventory: &Inventory) -> Vec<Object
 pub(crate) fn pruned_namespaces(syncs: &Syncs, inventory: &Inventory) -> Vec<ObjectResult> {
     let results = syncs
         .removed()
-        .filter(|it| kind(it.before) == "Namespace")
-        .filter_map(|it| {
+        .filter(|removed| kind(removed.before) == "Namespace")
+        .filter_map(|removed| {
             let staying = syncs
                 .applied()
-                .filter(|other| other.sync.is_here == it.sync.is_here)
+                .filter(|other| other.sync.is_here == removed.sync.is_here)
                 .map(Changed::object)
                 .chain(syncs.others.iter().map(|(_, other)| object_of(other)));
             let untouched = inventory.apps.iter().filter(|app| {
-                it.sync.is_here
+                removed.sync.is_here
                     && app.deploys_beside_itself()
                     && syncs
                         .all
@@ -397,10 +397,10 @@ pub(crate) fn pruned_namespaces(syncs: &Syncs, inventory: &Inventory) -> Vec<Obj
                 untouched.flat_map(|app| app.resources.iter().map(|resource| resource.reference())),
             );
             let inside: Vec<String> = staying
-                .filter(|object| object.key.namespace == name(it.before))
+                .filter(|object| object.key.namespace == name(removed.before))
                 .map(|object| label(&object))
                 .collect();
-            let when = if it.sync.prunes {
+            let when = if removed.sync.prunes {
                 "it is pruned"
             } else {
                 "a sync with pruning deletes it"
@@ -410,8 +410,8 @@ pub(crate) fn pruned_namespaces(syncs: &Syncs, inventory: &Inventory) -> Vec<Obj
                 join_truncated(&inside, 3)
             );
             (!inside.is_empty()).then(|| {
-                it.refused(CheckKind::Validation, reason)
-                    .certain_if(it.sync.prunes)
+                removed.refused(CheckKind::Validation, reason)
+                    .certain_if(removed.sync.prunes)
             })
         });
     results.collect()

@@ -90,7 +90,7 @@ pub(crate) fn weigh(found: &Foreseen, syncs: &Syncs, has_cluster: bool) -> Optio
         syncs
             .changed()
             .chain(syncs.removed())
-            .find(|it| it.sync.is_here && namespace(it.manifest()) == within)
+            .find(|changed| changed.sync.is_here && namespace(changed.manifest()) == within)
     };
     let remover = removal.map(|removal| removal.change);
     let cause = syncs.find(&found.object).or(remover).or_else(nearby)?;
@@ -110,12 +110,12 @@ pub(crate) fn weigh(found: &Foreseen, syncs: &Syncs, has_cluster: bool) -> Optio
         });
     };
     let wanted = &*missing.key.name;
-    let is_generated = generators.iter().any(|it| {
-        is_custom(it) && wanted.contains(name(it))
-            || FieldPath::leaves(it)
+    let is_generated = generators.iter().any(|generator| {
+        is_custom(generator) && wanted.contains(name(generator))
+            || FieldPath::leaves(generator)
                 .iter()
                 .any(|(_, value)| names(text(value), wanted))
-    }) || syncs.applied().any(|it| is_requested_by(it, missing));
+    }) || syncs.applied().any(|applied| is_requested_by(applied, missing));
     let (state, is_certain) = match removal {
         Some(removal) => ("this change removes", removal.is_certain && !is_generated),
         None if is_generated || !cause.sync.is_exact => return None,

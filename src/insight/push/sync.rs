@@ -171,7 +171,7 @@ impl Syncs {
     }
 
     pub(crate) fn changed(&self) -> impl Iterator<Item = Changed<'_>> {
-        self.applied().filter(|it| it.before != it.after)
+        self.applied().filter(|applied| applied.before != applied.after)
     }
 
     /// Returns every object that runs or has a manifest.
@@ -235,25 +235,25 @@ impl Syncs {
         within: &'s str,
         kinds: &'s [&str],
     ) -> impl Iterator<Item = Changed<'s>> {
-        self.applied().filter(move |it| {
-            let own = if kind(it.after) == "Namespace" {
-                name(it.after)
+        self.applied().filter(move |applied| {
+            let own = if kind(applied.after) == "Namespace" {
+                name(applied.after)
             } else {
-                namespace(it.after)
+                namespace(applied.after)
             };
-            it.sync.is_here
-                && kinds.contains(&kind(it.after))
+            applied.sync.is_here
+                && kinds.contains(&kind(applied.after))
                 && ["", within].contains(&own)
-                && it.before != it.after
+                && applied.before != applied.after
         })
     }
 
     /// Returns the CRD of an object's kind, if a sync applies it.
     pub(crate) fn definition_of(&self, manifest: &Value) -> Option<Changed<'_>> {
-        self.applied().find(|it| {
-            kind(it.after) == "CustomResourceDefinition"
-                && it.after["spec"]["group"] == group(manifest)
-                && it.after["spec"]["names"]["kind"] == kind(manifest)
+        self.applied().find(|applied| {
+            kind(applied.after) == "CustomResourceDefinition"
+                && applied.after["spec"]["group"] == group(manifest)
+                && applied.after["spec"]["names"]["kind"] == kind(manifest)
         })
     }
 
@@ -261,8 +261,8 @@ impl Syncs {
     pub(crate) fn creates_namespace(&self, wanted: &str) -> bool {
         let mut apps = self.all.iter().map(|sync| &sync.app).chain(
             self.applied()
-                .map(|it| it.after)
-                .filter(|it| kind(it) == "Application"),
+                .map(|applied| applied.after)
+                .filter(|manifest| kind(manifest) == "Application"),
         );
         apps.any(|app| {
             destination_namespace(app) == wanted

@@ -36,7 +36,7 @@ fn export(pv: &Volume) -> Option<(&str, PathBuf)> {
         Backend::Csi { attributes, .. } => attributes.get("subdir").or(attributes.get("subDir")),
         _ => None,
     };
-    let directory = directory.map_or("", |it| it.trim_start_matches('/'));
+    let directory = directory.map_or("", |path| path.trim_start_matches('/'));
     Some((server, Path::new("/").join(share).join(directory)))
 }
 

@@ -35,12 +35,12 @@ pub(crate) fn mounted_by(inventory: &Inventory, pvc: &Key) -> Vec<ObjectRef> {
         .into_iter()
         .flat_map(|kind| inventory.workloads(kind).in_namespace(&pvc.namespace));
     let workloads = workloads
-        .filter(|it| mounts(&it.meta, &it.template))
-        .map(|it| it.reference());
+        .filter(|workload| mounts(&workload.meta, &workload.template))
+        .map(|workload| workload.reference());
     let jobs = inventory.cron_jobs.in_namespace(&pvc.namespace);
     let jobs = jobs
-        .filter(|it| mounts(&it.meta, &it.template))
-        .map(|it| Kind::CronJob.at(&it.meta.key));
+        .filter(|job| mounts(&job.meta, &job.template))
+        .map(|job| Kind::CronJob.at(&job.meta.key));
     let vms = inventory
         .vms
         .in_namespace(&pvc.namespace)
@@ -64,7 +64,7 @@ pub(crate) fn mounted_with(inventory: &Inventory, pvc: &Key) -> BTreeSet<Key> {
     let key = |name: &Text| Key::new(&pvc.namespace, name);
     for user in mounted_by(inventory, pvc)
         .iter()
-        .filter_map(|it| inventory.object(it))
+        .filter_map(|pod| inventory.object(pod))
     {
         match &user {
             Object::Vm(vm) => all.extend(

@@ -73,7 +73,7 @@ impl<'a> Wait<'a> {
         let pvcs = inventory.claims.iter();
         let exposed = pvcs.filter(|pvc| is_exposed(inventory, pvc));
         let deleters = exposed.filter_map(|pvc| deleter_of(inventory, pvc, now));
-        let deleters: BTreeMap<_, _> = deleters.map(|it| (it.place(), it)).collect();
+        let deleters: BTreeMap<_, _> = deleters.map(|deleter| (deleter.place(), deleter)).collect();
         let waits = deleters.into_values();
         waits
             .filter_map(|deleter| Self::of(inventory, deleter, now))
@@ -88,7 +88,7 @@ impl<'a> Wait<'a> {
 
     pub(crate) fn of_app(inventory: &'a Inventory, app: &'a App, now: Time) -> Option<Self> {
         let deleter = deleter_in(app)?;
-        let is_read = refusals(deleter).iter().all(|it| is_read(inventory, it));
+        let is_read = refusals(deleter).iter().all(|refusal| is_read(inventory, refusal));
         if !is_read { return None; }
 Self::of(inventory, deleter, now)
     }
@@ -111,7 +111,7 @@ Self::of(inventory, deleter, now)
             return None;
         }
         let is_dependent =
-            |pvc: &Claim| owners(inventory, &pvc.meta).any(|(_, it)| it.meta().uid == owner.uid);
+            |pvc: &Claim| owners(inventory, &pvc.meta).any(|(_, ancestor)| ancestor.meta().uid == owner.uid);
         let pvcs = inventory.claims.in_namespace(owner.namespace());
         pvcs.filter(|pvc| is_dependent(pvc))
             .find_map(|pvc| Self::of_pvc(inventory, pvc, now))
@@ -149,7 +149,7 @@ Self::of(inventory, deleter, now)
                 let Some(pv) = guarded_volume(inventory, pvc) else {
                     continue;
                 };
-                if deleter_of(inventory, pvc, now).is_some_and(|it| it.place() == place) {
+                if deleter_of(inventory, pvc, now).is_some_and(|deleter| deleter.place() == place) {
                     if is_kept(pv) { &mut kept } else { &mut to_keep }.push(&**pvc);
                 }
             }
@@ -177,9 +177,9 @@ Self::of(inventory, deleter, now)
 
 /// Whether the guard has stopped the last sync of an Application, and nothing else has.
 pub(crate) fn is_only_refused(sync: &Operation) -> bool {
-    let is_failed = |it: &&SyncResult| it.status == "SyncFailed" || it.hook_phase == "Failed";
+    let is_failed = |result: &&SyncResult| result.status == "SyncFailed" || result.hook_phase == "Failed";
     let mut failed = sync.results.iter().filter(is_failed).peekable();
-    failed.peek().is_some() && failed.all(|it| refusal_in(&it.message).is_some())
+    failed.peek().is_some() && failed.all(|result| refusal_in(&result.message).is_some())
 }
 
 /// Returns the sync that an Application still has to finish. One that failed on what Git has since taken back
@@ -189,7 +189,7 @@ pub(crate) fn unfinished_sync(app: &App) -> Option<&Operation> {
     let still_differs = |result: &SyncResult| {
         let mut resources = app.resources.iter();
         result.status == "SyncFailed"
-            && resources.any(|it| it.sync == SyncStatus::OutOfSync && is_about(result, it))
+            && resources.any(|resource| resource.sync == SyncStatus::OutOfSync && is_about(result, resource))
     };
     let is_unfinished = match sync.phase {
         Phase::Succeeded => false,
@@ -221,16 +221,16 @@ pub(crate) fn refused_condition(deleter: Deleter<'_>) -> Option<&Condition> {
         Deleter::Sync(..) | Deleter::Collector(_) => return None,
     };
     let mut conditions = conditions.iter();
-    conditions.find(|it| it.kind == kind && refusal_in(&it.message).is_some())
+    conditions.find(|condition| condition.kind == kind && refusal_in(&condition.message).is_some())
 }
 
 fn refusals(deleter: Deleter<'_>) -> Vec<Refusal> {
     match deleter {
         Deleter::Sync(_, sync) => {
             let results = sync.results.iter();
-            results.filter_map(|it| refusal_in(&it.message)).collect()
+            results.filter_map(|result| refusal_in(&result.message)).collect()
         }
-        _ => Vec::from_iter(refused_condition(deleter).and_then(|it| refusal_in(&it.message))),
+        _ => Vec::from_iter(refused_condition(deleter).and_then(|condition| refusal_in(&condition.message))),
     }
 }
 
@@ -263,7 +263,7 @@ fn is_read(inventory: &Inventory, refusal: &Refusal) -> bool {
 /// Returns the PV of a PVC that is not exempt, and has not passed the guard yet.
 fn guarded_volume<'a>(inventory: &'a Inventory, pvc: &Claim) -> Option<&'a Volume> {
     let pv = inventory.volumes.find("", &pvc.volume)?;
-    bound_pvc(inventory, pv).filter(|it| it.meta.key == pvc.meta.key)?;
+    bound_pvc(inventory, pv).filter(|claim| claim.meta.key == pvc.meta.key)?;
     let reason = why_left_alone(pv, pvc, &inventory.keeping().exclusions);
     (pvc.meta.deleting.is_none() && matches!(reason, None | Some(LeftAlone::InGit(_))))
         .then_some(&**pv)
@@ -275,7 +275,7 @@ pub(crate) fn is_exposed(inventory: &Inventory, pvc: &Claim) -> bool {
 }
 
 fn unmarked<'a>(inventory: &'a Inventory, refusals: &[Refusal]) -> Vec<&'a Claim> {
-    let is_of_namespace = |it: &Refusal| matches!(it, Refusal::Namespace(_));
+    let is_of_namespace = |refusal: &Refusal| matches!(refusal, Refusal::Namespace(_));
     if !refusals.iter().any(is_of_namespace) {
         return Vec::new();
     }
@@ -291,9 +291,9 @@ fn namespaces(deleter: Deleter<'_>) -> BTreeSet<&Text> {
         Deleter::Sync(app, _) | Deleter::Cascade(app) => {
             let resources = app.resources.iter();
             resources
-                .map(|it| match it.kind == Kind::Namespace.as_str() {
-                    true => &it.name,
-                    false => &it.namespace,
+                .map(|resource| match resource.kind == Kind::Namespace.as_str() {
+                    true => &resource.name,
+                    false => &resource.namespace,
                 })
                 .collect()
         }
@@ -339,14 +339,14 @@ fn deleter_of<'a>(inventory: &'a Inventory, pvc: &'a Claim, now: Time) -> Option
 fn removes(deleter: Deleter<'_>, kind: &str, meta: &Meta) -> bool {
     let (app, step) = match deleter {
         Deleter::Cascade(app) => {
-            let cascades = cascades(app.meta.finalizers.iter().map(|it| &**it));
+            let cascades = cascades(app.meta.finalizers.iter().map(|finalizer| &**finalizer));
             (app, Step::Deletion { cascades })
         }
         Deleter::Sync(app, sync) => {
             let object = ObjectRef::at(kind, &meta.key);
             let mut resources = app.resources.iter();
             let prune =
-                resources.any(|it| it.prune && it.reference() == object) && prunes(app, sync);
+                resources.any(|resource| resource.prune && resource.reference() == object) && prunes(app, sync);
             let flags = SyncFlags {
                 prune,
                 ..SyncFlags::default()
@@ -365,12 +365,12 @@ fn removes(deleter: Deleter<'_>, kind: &str, meta: &Meta) -> bool {
 /// Whether a sync has tried to prune, or will.
 pub(crate) fn prunes(app: &App, sync: &Operation) -> bool {
     let is_tried = |resource: &AppResource| {
-        let mut results = sync.results.iter().filter(|it| it.status != "PruneSkipped");
-        results.any(|it| is_about(it, resource))
+        let mut results = sync.results.iter().filter(|result| result.status != "PruneSkipped");
+        results.any(|result| is_about(result, resource))
     };
     let mut resources = app.resources.iter();
-    sync.automated && app.auto_sync.is_some_and(|it| it.prune)
-        || resources.any(|it| it.prune && is_tried(it))
+    sync.automated && app.auto_sync.is_some_and(|policy| policy.prune)
+        || resources.any(|resource| resource.prune && is_tried(resource))
 }
 
 /// The owner of an object, the owner of that, and so on, each with its kind.
@@ -384,7 +384,7 @@ fn owners<'a>(
         let object = inventory.any_object(&reference)?;
         is_itself(owner, object.meta()).then_some((reference.kind, object))
     };
-    successors(owner_of(meta), move |(_, it)| owner_of(it.meta())).take(MAX_OWNERS)
+    successors(owner_of(meta), move |(_, owner)| owner_of(owner.meta())).take(MAX_OWNERS)
 }
 
 fn list_with(owner: &ObjectRef) -> DetailKey {
@@ -425,7 +425,7 @@ fn is_itself(owner: &Owner, meta: &Meta) -> bool {
 }
 
 fn awaits_dependents(meta: &Meta) -> bool {
-    meta.deleting.is_some() && meta.finalizers.iter().any(|it| it == "foregroundDeletion")
+    meta.deleting.is_some() && meta.finalizers.iter().any(|finalizer| finalizer == "foregroundDeletion")
 }
 
 /// Whether every owner of a PVC is known to be gone, or to wait for its dependents.

@@ -56,7 +56,7 @@ pub(super) fn step(world: &World, app: &Value, now: Timestamp) {
     }
     let (namespace, name) = app_key(app);
     if let Some(message) =
-        first_refusal.filter(|it| app["status"]["conditions"][0]["message"] != *it)
+        first_refusal.filter(|refusal| app["status"]["conditions"][0]["message"] != *refusal)
     {
         world.edit("Application", &namespace, &name, |stored| {
             stored["status"]["conditions"] = json!([{"type": "DeletionError", "message": message, "lastTransitionTime": stamp(now)}]);

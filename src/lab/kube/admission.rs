@@ -47,7 +47,7 @@ impl<'a> Attributes<'a> {
 
     fn matches(&self, rule: &Value) -> bool {
         let lists =
-            |field: &str, value: &str| items(&rule[field]).any(|it| it == value || it == "*");
+            |field: &str, value: &str| items(&rule[field]).any(|listed| listed == value || listed == "*");
         lists("operations", self.operation)
             && lists("apiGroups", self.kind.group)
             && lists("resources", self.kind.plural)
@@ -80,7 +80,7 @@ fn items(list: &Value) -> impl Iterator<Item = &Value> {
 /// Returns the server's message if a policy denies a request.
 pub(crate) fn denial(world: &World, request: &Attributes<'_>) -> Option<String> {
     let denies =
-        |binding: &Value| items(&binding["spec"]["validationActions"]).any(|it| it == "Deny");
+        |binding: &Value| items(&binding["spec"]["validationActions"]).any(|action| action == "Deny");
     let bindings = world.shared("ValidatingAdmissionPolicyBinding", denies);
     bindings.iter().find_map(|binding| {
         let name = text(binding, "/spec/policyName");

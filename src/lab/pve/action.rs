@@ -209,7 +209,7 @@ impl GuestAction {
             // The guest is stopped first, and stays stopped unless the snapshot includes memory.
             Self::Rollback { name, .. } => {
                 let snapshot = guest.snapshot(name);
-                if let Some((at, resumes)) = snapshot.map(|it| (it.at, it.vmstate)) {
+                if let Some((at, resumes)) = snapshot.map(|snapshot| (snapshot.at, snapshot.vmstate)) {
                     guest.since = resumes.then_some(now);
                     guest.detach_volumes_after(at);
                 }

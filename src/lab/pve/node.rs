@@ -96,7 +96,7 @@ pub(super) fn status(request: &PveRequest<'_>) -> Value {
         "6.5.11-8-pve"
     };
     let version = request.version();
-    let [number, commit] = ["version", "repoid"].map(|it| version[it].as_str().unwrap_or_default());
+    let [number, commit] = ["version", "repoid"].map(|field| version[field].as_str().unwrap_or_default());
     out["pveversion"] = json!(format!("pve-manager/{number}/{commit}"));
     out["kversion"] = json!(format!("Linux {kernel} #1 SMP"));
     out["current-kernel"] =

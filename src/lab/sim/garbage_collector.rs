@@ -132,7 +132,7 @@ fn empty_namespace(world: &World, namespace: &Value, now: Timestamp) -> bool {
     let name = text(namespace, "/metadata/name");
     let mut first_refusal = None;
     for kind in KINDS.iter().filter(|kind| kind.namespaced) {
-        for object in world.matching(kind.kind, |it| it["metadata"]["namespace"] == name) {
+        for object in world.matching(kind.kind, |object| object["metadata"]["namespace"] == name) {
             if let Err(message) = remove_as(world, NAMESPACE_CONTROLLER, &object, now) {
                 // it deletes a collection, which has no name
                 let own = format!("\"{}\"", text(&object, "/metadata/name"));

@@ -206,7 +206,7 @@ fn release(world: &World, namespace: &str, name: &str) {
     }
     world.edit(CLAIM, namespace, name, |claim| {
         let mut others = items(&claim["metadata"]["finalizers"]).to_vec();
-        others.retain(|it| it != "kubernetes.io/pvc-protection");
+        others.retain(|finalizer| finalizer != "kubernetes.io/pvc-protection");
         claim["metadata"]["finalizers"] = json!(others);
     });
 }

@@ -131,7 +131,7 @@ fn create(world: &World, restore: &Value, stored: &Value, into: &str, at: Timest
     };
     let is_restorable = |copy: &&Value| {
         let mut volumes = items(&created["spec"]["volumes"]).iter();
-        !volumes.any(|it| it["name"] == copy["spec"]["volume"] && it["downwardAPI"].is_object())
+        !volumes.any(|volume| volume["name"] == copy["spec"]["volume"] && volume["downwardAPI"].is_object())
     };
     for copy in copies.iter().filter(is_restorable) {
         let restore = text(restore, "/metadata/name");
@@ -177,7 +177,7 @@ fn modify(world: &World, restore: &Value, object: &mut Value, has_files: bool) {
         for merge in items(&rule["mergePatches"]) {
             patch::merge(object, &parse(&merge["patchData"]));
         }
-        let operation = |it: &Value| json!({"op": it["operation"], "from": it["from"], "path": it["path"], "value": parse(&it["value"])});
+        let operation = |patch: &Value| json!({"op": patch["operation"], "from": patch["from"], "path": patch["path"], "value": parse(&patch["value"])});
         let mut patched = object.clone();
         if patch::json(
             &mut patched,
@@ -189,7 +189,7 @@ fn modify(world: &World, restore: &Value, object: &mut Value, has_files: bool) {
         }
     }
     if let Some(Value::Array(containers)) = object.pointer_mut("/spec/initContainers") {
-        containers.retain(|it| it["name"] != "restore-wait");
+        containers.retain(|container| container["name"] != "restore-wait");
     }
 }
 

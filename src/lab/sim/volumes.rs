@@ -26,7 +26,7 @@ pub(super) fn bind_existing(world: &World, claim: &Value, at: Timestamp) -> bool
                 let spec = &volume["spec"];
                 ["storageClassName", "accessModes"]
                     .iter()
-                    .all(|it| spec[it] == claim["spec"][it])
+                    .all(|field| spec[field] == claim["spec"][field])
             }
             "" => is_reserved,
             name => volume["metadata"]["name"] == name && (is_reserved || reference.is_null()),
@@ -37,7 +37,7 @@ pub(super) fn bind_existing(world: &World, claim: &Value, at: Timestamp) -> bool
                 >= mebi(text(claim, "/spec/resources/requests/storage"))
     };
     let fitting = world.matching(VOLUME, fits).into_iter();
-    let Some(volume) = fitting.min_by_key(|it| it["spec"]["claimRef"].is_null()) else {
+    let Some(volume) = fitting.min_by_key(|volume| volume["spec"]["claimRef"].is_null()) else {
         return !wanted.is_empty();
     };
     let name = text(&volume, "/metadata/name");

@@ -242,7 +242,7 @@ impl Reach {
         }
         // as an action, that is never made without a confirmation
         let removes_finalizers = plans.iter().any(|plan| plan.operation.removes_finalizers());
-        if judgement.tier > Tier::Nudge && reached.unknown.iter().any(|it| it.is_here) {
+        if judgement.tier > Tier::Nudge && reached.unknown.iter().any(|unknown| unknown.is_here) {
             kept::of_unknown_effect(&mut effect, inventory);
         }
         let approvals = [

@@ -49,7 +49,7 @@ impl TypedCommand {
             None => self.without_plan(),
         };
         let mut results = self.assessment.effect().predictions().iter();
-        let stays_down = results.any(|it| matches!(it.result, Prediction::StaysDown(_)));
+        let stays_down = results.any(|predicted| matches!(predicted.result, Prediction::StaysDown(_)));
         let summary = Summary {
             context: context.into(),
             namespace: namespace.map(str::to_owned),
@@ -96,7 +96,7 @@ impl TypedCommand {
             None => (Route::Command, judgement.tier),
         };
         let parts = || assessment.parts().iter();
-        let predicted = effect.predictions().iter().map(|it| it.result.tier());
+        let predicted = effect.predictions().iter().map(|predicted| predicted.result.tier());
         let of_data = volumes.needs_override().then_some(Tier::Destroy);
         let tier = parts()
             .map(|part| part.tier)
@@ -106,7 +106,7 @@ impl TypedCommand {
         let emptied = effect
             .predictions()
             .iter()
-            .filter(|it| it.result == Prediction::LosesFiles)
+            .filter(|predicted| predicted.result == Prediction::LosesFiles)
             .count();
         let title = match volumes.pvcs().count() {
             0 if assessment.push().is_some() => "Push to Git".into(),

@@ -25,7 +25,7 @@ impl PlaybookCommand {
         let mut words = vec![ANSIBLE_PLAYBOOK.to_owned()];
         words.extend(self.is_check.then(|| "--check".to_owned()));
         words.extend(["--diff".to_owned(), format!("--limit={host}")]);
-        words.extend(run.inventories.iter().map(|it| format!("--inventory={it}")));
+        words.extend(run.inventories.iter().map(|inventory| format!("--inventory={inventory}")));
         let variable = run.host_variable.iter();
         words.extend(variable.map(|name| format!("--extra-vars={name}={host}")));
         words.push(run.playbook.clone());

@@ -219,9 +219,9 @@ fn is_evictable(pod: &Value) -> bool {
 
 /// Ends the interrupted changes of the same objects, once a later run has finished the job.
 pub(super) fn close_earlier(journal: &Journal, finished: &Record) -> std::io::Result<()> {
-    let is_same = |it: &Record| {
-        it.context == finished.context
-            && (it.objects == finished.objects || it.command == finished.command)
+    let is_same = |record: &Record| {
+        record.context == finished.context
+            && (record.objects == finished.objects || record.command == finished.command)
     };
     for intent in journal.verify()?.open.into_iter().filter(is_same) {
         journal.append(&Record {

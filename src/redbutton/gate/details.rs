@@ -12,7 +12,7 @@ impl Summary {
         let lines = self.impact.iter().filter(|line| !line.is_shown_whole());
         let (in_git, impact): (Vec<_>, Vec<_>) = lines
             .map(|line| Statement::new(line.weight, &line.text))
-            .partition(|it| it.level == Some(ImpactLevel::Git));
+            .partition(|statement| statement.level == Some(ImpactLevel::Git));
         let is_command_shown =
             self.is_typed || self.equivalent_command() == Some(self.commands.join("; "));
 let commands = if is_command_shown { [].iter() } else { self.commands.iter() };

@@ -169,7 +169,7 @@ impl Summary {
     pub(crate) fn first_view(&self) -> Vec<Section> {
         let (in_git, mut impact): (Vec<_>, Vec<_>) = statements(&self.impact)
             .into_iter()
-            .partition(|it| it.level == Some(ImpactLevel::Git));
+            .partition(|statement| statement.level == Some(ImpactLevel::Git));
         let is_refused = matches!(self.dry_run, DryRun::Refused(_));
         if !is_refused {
             impact.extend(self.loss(&impact));
@@ -207,7 +207,7 @@ let typed = if self.is_typed { self.commands.iter() } else { [].iter() };
     /// Says what is lost, unless the impact does. It says "nothing" only if every effect is known.
     fn loss(&self, impact: &[Statement]) -> Option<Statement> {
         use ImpactLevel::{Plain, Unknown};
-        let has = |level| impact.iter().any(|it| it.level == Some(level));
+        let has = |level| impact.iter().any(|statement| statement.level == Some(level));
         let has_loss = has(ImpactLevel::Loss);
         let (level, text) = match self.stakes.loss {
             _ if self.volumes.needs_override() && !has_loss => (
@@ -285,7 +285,7 @@ let typed = if self.is_typed { self.commands.iter() } else { [].iter() };
 
     /// Names the targets, if the title only counts them.
     fn batch(&self) -> Option<String> {
-        let names: Vec<&str> = self.targets.iter().map(|it| &*it.title).collect();
+        let names: Vec<&str> = self.targets.iter().map(|target| &*target.title).collect();
         let limit = if self.volumes.reaches_data() {
             names.len()
         } else {

@@ -103,7 +103,7 @@ pub(crate) fn named_actions() -> impl Iterator<Item = NamedAction> {
         built_in_tier: alike[0].built_in_tier(),
         kinds: alike
             .iter()
-            .flat_map(|it| it.spec().kinds)
+            .flat_map(|operation| operation.spec().kinds)
             .copied()
             .collect(),
     });

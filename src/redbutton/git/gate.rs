@@ -148,7 +148,7 @@ impl GitGate {
             impact,
             volumes: syncs.map(DataEffect::of).unwrap_or_default(),
             stakes: change.stakes(),
-            differences: syncs.map(|it| it.differences.clone()).unwrap_or_default(),
+            differences: syncs.map(|syncs| syncs.differences.clone()).unwrap_or_default(),
             undo: syncs.and_then(OperationPlan::undo),
             checks: passed.join("; "),
             purpose: redacted(&fix.proposal.summary),

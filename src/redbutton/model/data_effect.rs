@@ -104,9 +104,9 @@ impl DeletedPvc {
     /// Describes how it is worse than what was shown.
     fn growth_from(&self, shown: &Self) -> Option<String> {
         let pvc = &self.pvc;
-        let proven_at = |it: &Self| {
-            (it.backup.status == BackupStatus::Proven)
-                .then(|| it.backup.source.as_ref().map(|(at, _)| *at))
+        let proven_at = |effect: &Self| {
+            (effect.backup.status == BackupStatus::Proven)
+                .then(|| effect.backup.source.as_ref().map(|(at, _)| *at))
         };
         let is_gone =
             self.backup.status == BackupStatus::None && shown.backup.status != BackupStatus::None;
@@ -256,7 +256,7 @@ mod tests {
 
     #[test]
     fn a_pvc_that_was_not_shown_fails_the_second_plan() {
-        let [shown, current] = [&["a"][..], &["a", "b"]].map(|it| DataEffect::of(&deleting(it)));
+        let [shown, current] = [&["a"][..], &["a", "b"]].map(|names| DataEffect::of(&deleting(names)));
         assert!(shown.growth(&shown).is_empty() && current.growth(&shown).is_empty());
         assert_eq!(
             shown.growth(&current),

@@ -253,10 +253,10 @@ impl OperationPlan {
 
     /// The way back, where that is more exact than its operation's. The worst result decides.
     pub(in crate::redbutton) fn undo(&self) -> Option<String> {
-        let results = || self.predictions.iter().map(|it| &it.result);
+        let results = || self.predictions.iter().map(|predicted| &predicted.result);
         // no way back may be followed that would shrink a PVC
         let worst = results()
-            .find(|it| **it == Prediction::Grows)
+            .find(|result| **result == Prediction::Grows)
             .or(results().max());
         // a drain is undone by uncordoning, and the pods of a VM have no prediction
         let is_complete = self.evicted.is_empty()
@@ -309,7 +309,7 @@ if is_for_all { self.undo.clone() } else { None }
 
     /// Whether it is a sync that deletes PVCs whose data stays, and that `y` confirms whatever its tier is.
     pub(in crate::redbutton) fn takes_yes(&self) -> bool {
-        let results = || self.predictions.iter().map(|it| &it.result);
+        let results = || self.predictions.iter().map(|predicted| &predicted.result);
         let is_mild = |result: &Prediction| {
             matches!(result, Prediction::Pruned | Prediction::Unbound)
                 || result.tier() < Tier::Destroy

@@ -252,7 +252,7 @@ impl AppOperation {
         app: &App,
     ) {
         let shown = plan.apps.shown.last();
-        let preview = &shown.map_or_else(Preview::default, |it| it.standing.preview.clone());
+        let preview = &shown.map_or_else(Preview::default, |shown| shown.standing.preview.clone());
         match self {
             Self::Refresh | Self::HardRefresh => impact::argocd::of_refresh(plan, app),
             Self::Sync(options) => impact::argocd::sync::of(plan, cx, app, preview, options),

@@ -78,7 +78,7 @@ impl GuidedRequest {
                 .operation
                 .offers_by(&self.ways, &inputs, &self.objects, &current.rules);
         let plan = plans.into_iter().find(|plan| plan.way == shown.way);
-        let is_gone = |it: &&Object| current.inventory.object(&it.reference()).is_none();
+        let is_gone = |object: &&Object| current.inventory.object(&object.reference()).is_none();
         if plan.is_none() && let Some(gone) = shown
             .premises
             .objects

@@ -739,8 +739,8 @@ fn pushed_changes(
         let new = &manifest["spec"];
         let differs = |field: &str| old[field] != new[field];
         let mut add = |change| all.push((live.reference(), change));
-        let mut listed = app.resources.iter().filter(|it| is_same(it, &resource));
-        let mut may_stop = !listed.any(|it| it.sync == SyncStatus::Synced);
+        let mut listed = app.resources.iter().filter(|listed| is_same(listed, &resource));
+        let mut may_stop = !listed.any(|listed| listed.sync == SyncStatus::Synced);
         match &live {
             Object::Claim(pvc) => {
                 let size = text(&new["resources"]["requests"]["storage"]).parse::<Quantity>();
@@ -766,7 +766,7 @@ fn pushed_changes(
                 let is_mounted = |pvc: &Text| {
                     volumes
                         .iter()
-                        .any(|it| it["persistentVolumeClaim"]["claimName"] == **pvc)
+                        .any(|volume| volume["persistentVolumeClaim"]["claimName"] == **pvc)
                 };
                 if !workload.template.claims().all(is_mounted) {
                     add(PushedChange::Unmounts);

@@ -224,7 +224,7 @@ impl ResolvedChange {
             Self::Deletion(object) => format!("delete {}", object.short()),
             Self::Operation(action, object) => {
                 let guest = inventory.guest(object);
-                let words = guest.map_or_else(|| action.label(), |it| action.label_for(it, now));
+                let words = guest.map_or_else(|| action.label(), |guest| action.label_for(guest, now));
                 format!("{}: {words}", object.short())
             }
             Self::Command(judgement) => format!("$ {}", judgement.line),

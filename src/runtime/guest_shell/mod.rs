@@ -124,7 +124,7 @@ fn best_address<'a>(reported: impl Iterator<Item = &'a str>) -> Option<String> {
             || address.is_multicast())
     };
     let parsed = reported.filter_map(|text| text.parse::<IpAddr>().ok());
-    let usable = parsed.map(|it| it.to_canonical()).filter(is_remote);
+    let usable = parsed.map(|address| address.to_canonical()).filter(is_remote);
     let best = usable.min_by_key(IpAddr::is_ipv6);
     best.map(|address| address.to_string())
 }

@@ -14,7 +14,7 @@ fn vm(addresses: &[&str], settings: &[(&str, &str)]) -> Guest {
         id: 215,
         kind: GuestKind::Qemu,
         name: "web".into(),
-        addresses: Some(addresses.iter().map(|it| (*it).into()).collect()),
+        addresses: Some(addresses.iter().map(|address| (*address).into()).collect()),
         config: settings
             .map(|(key, value)| ((*key).into(), (*value).into()))
             .collect(),

@@ -124,7 +124,7 @@ impl KubeReader {
                 None => Ok(Vec::new()),
             };
         };
-        let namespace = Some(url_encode(namespace)).filter(|it| !it.is_empty());
+        let namespace = Some(url_encode(namespace)).filter(|encoded| !encoded.is_empty());
         let Some(path) = self.list_path(kind, namespace.as_deref()).await? else {
             return Ok(Vec::new());
         };

@@ -245,14 +245,14 @@ impl State {
         let mut updates = Vec::new();
         match event {
             Event::Alertmanager(reading) => {
-                let alerts = self.alertmanager.record(|it| &mut it.alerts, reading);
+                let alerts = self.alertmanager.record(|status| &mut status.alerts, reading);
                 updates.extend(alerts.map(MonitoringUpdate::Alerts));
             }
             Event::PrometheusAlerts(reading) => {
-                self.fallback = self.prometheus.record(|it| &mut it.alerts, reading);
+                self.fallback = self.prometheus.record(|status| &mut status.alerts, reading);
             }
             Event::History(reading) => {
-                let history = self.prometheus.record(|it| &mut it.history, reading);
+                let history = self.prometheus.record(|status| &mut status.history, reading);
                 updates.extend(history.map(MonitoringUpdate::History));
             }
         }

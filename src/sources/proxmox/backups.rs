@@ -56,7 +56,7 @@ impl Listing {
 /// Gives each guest the backups listed under its ID, or the reason why there may be more.
 pub(super) fn assign(state: &mut PveState, parts: &Schedule) {
     let storages = state.storages.iter();
-    let storages = storages.filter(|it| it.content.iter().any(|kind| *kind == "backup"));
+    let storages = storages.filter(|storage| storage.content.iter().any(|kind| *kind == "backup"));
     let (mut listings, mut unread) = (Vec::new(), None);
     for storage in storages {
         match listing(storage, parts) {
@@ -84,7 +84,7 @@ pub(super) fn assign(state: &mut PveState, parts: &Schedule) {
 fn archive(guest: &Guest, parts: &Schedule) -> Option<Archive> {
     let (_, revision) = plan::inspected_backup(guest)?;
     let part = Part::Guest(guest.id, GuestPart::BackupVolumes);
-    let received = parts.received(&part).filter(|it| it.revision == revision);
+    let received = parts.received(&part).filter(|received| received.revision == revision);
     match received.map(|received| &received.value) {
         Some(Answer::Archive(archive)) => Some(archive.clone()),
         _ => parts.error(&part).map(|_| Archive::Unreadable),

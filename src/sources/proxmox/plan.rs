@@ -167,7 +167,7 @@ impl RequestPlan<'_> {
             self.add(Part::Guest(id, part), node, path, every, revision);
         };
         let status = format!("{base}/status/current");
-        if state.node(node).is_some_and(|it| it.status == "unknown") {
+        if state.node(node).is_some_and(|host| host.status == "unknown") {
             add(GuestPart::Status, status, MINUTE, 0);
         } else if lists.active.contains(&id) {
             add(GuestPart::Status, status, MINUTE, lists.number);

@@ -116,7 +116,7 @@ fn open_fix(app: &mut App) {
 
 /// Puts the selected command into the command bar, from where it passes the gate as a typed one.
 fn type_command(app: &mut App) {
-    let Some(Offer::Command(command)) = shown(app).and_then(|(_, it)| it.selected()) else {
+    let Some(Offer::Command(command)) = shown(app).and_then(|(_, answer)| answer.selected()) else {
         return app.notify("no command is selected");
     };
     // with one `!` the line is a command, and never one of the bar's own words

@@ -140,7 +140,7 @@ fn draw_rows(
     }
     frame.render_widget(Paragraph::new(lines), area);
     if let Some(selected) = screen.drawn.get(screen.cursor - screen.offset) {
-        for line in area.rows().filter(|it| selected.contains(&it.y.into())) {
+        for line in area.rows().filter(|row| selected.contains(&row.y.into())) {
             frame.buffer_mut().set_style(line, theme.selected());
         }
     }

@@ -122,7 +122,7 @@ fn applicable(app: &App) -> Vec<Hint> {
                 (Act::Open, _) if steps::selected(app, guide).is_some() => (Act::Open, "run ▶"),
                 (Act::Fix, label) => (
                     Act::Fix,
-                    Rescue::selected(app).map_or(label, |it| it.label()),
+                    Rescue::selected(app).map_or(label, |rescue| rescue.label()),
                 ),
                 other => other,
             })

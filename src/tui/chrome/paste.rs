@@ -28,7 +28,7 @@ pub(super) fn into_command(typed: &str, pasted: &str) -> Result<String, PasteErr
     while let Some(next) = rest.next() {
         match (next, quote) {
             ('\\', None | Some('"')) if rest.next_if_eq(&'\n').is_some() => continue,
-            ('#', None) if starts_word => while rest.next_if(|it| *it != '\n').is_some() {},
+            ('#', None) if starts_word => while rest.next_if(|next| *next != '\n').is_some() {},
             ('\n', None) if line.trim().is_empty() => line.clear(),
             ('\n', None) => {
                 has_ended = !awaits_command(&line);
@@ -68,6 +68,6 @@ fn normalize(pasted: &str) -> Result<String, PasteError> {
         return Err(PasteError::TooLong);
     }
     let mut text = pasted.replace("\r\n", "\n").replace('\r', "\n");
-    text.retain(|it| !it.is_control() || matches!(it, '\n' | '\t'));
+    text.retain(|character| !character.is_control() || matches!(character, '\n' | '\t'));
     Ok(text)
 }

@@ -290,7 +290,7 @@ fn choose(app: &mut App) {
             interactive::container_chosen(app, &name.unwrap_or_default());
         }
         (PickerKind::Playbook, position) => {
-            interactive::playbook::chosen(app, position.and_then(|it| it.parse().ok()));
+            interactive::playbook::chosen(app, position.and_then(|position| position.parse().ok()));
         }
         (PickerKind::Column, chosen) => {
             if let Some(Screen::Table(table)) = app.stack.last_mut() {

@@ -115,7 +115,7 @@ impl Picker {
         // `name` is the column NAME, although NAMESPACE comes first
         let exact = shown
             .iter()
-            .position(|it| it.label.eq_ignore_ascii_case(&needle));
+            .position(|item| item.label.eq_ignore_ascii_case(&needle));
         if let (Some(exact), PickerKind::Column) = (exact, &self.kind) {
             shown[..=exact].rotate_right(1);
         }

@@ -81,7 +81,7 @@ impl CausePane<'_> {
             .collect();
         let suspect = guide.suspect.as_ref();
         let suspect =
-            suspect.map_or_else(Vec::new, |it| suspect_lines(theme, it, room, quote_lines));
+            suspect.map_or_else(Vec::new, |suspect| suspect_lines(theme, suspect, room, quote_lines));
         let (mut steps, verify) = fix(self.app, guide, cause, width);
         if is_recovering(&self.app.inventory, &self.app.profile, cause) {
             steps = paragraph(

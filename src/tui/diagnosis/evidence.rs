@@ -40,7 +40,7 @@ pub(crate) fn paragraph(text: &str, style: Style, width: usize) -> Vec<Line<'sta
 
 /// Returns the evidence to show: the kubelet's back-off only if nothing else supports the cause.
 pub(super) fn deciding(cause: &Cause) -> Vec<&Evidence> {
-    let is_back_off = |it: &Evidence| it.log.is_none() && it.quote.contains(BACK_OFF);
+    let is_back_off = |evidence: &Evidence| evidence.log.is_none() && evidence.quote.contains(BACK_OFF);
     let all = || cause.evidence.iter();
     let has_better = all().any(|evidence| evidence.supports && !is_back_off(evidence));
     all()

@@ -77,7 +77,7 @@ fn first_check(cause: &Cause) -> usize {
 }
 
 fn all(app: &App, guide: &Guide) -> Vec<Step> {
-    let is_shown = guide.diagnosis.as_ref().is_some_and(|it| it.fault)
+    let is_shown = guide.diagnosis.as_ref().is_some_and(|diagnosis| diagnosis.fault)
         && !guide.checks_focused
         && !guide.unknown;
     if !is_shown {
@@ -121,7 +121,7 @@ pub(crate) fn perform(app: &mut App, act: Act) -> bool {
         && guide
             .diagnosis
             .as_ref()
-            .is_some_and(|it| it.causes.len() == 1);
+            .is_some_and(|diagnosis| diagnosis.causes.len() == 1);
     let next = steps.get(at.map_or(0, |at| at + 1));
     let step = match act {
         Act::Side => {

@@ -127,8 +127,8 @@ pub(crate) fn open(app: &mut App) {
     let episodes = log
         .episodes
         .iter()
-        .filter(|it| !it.merged)
-        .map(|it| (it.noticed, describe(app, it)));
+        .filter(|episode| !episode.merged)
+        .map(|episode| (episode.noticed, describe(app, episode)));
     let mut entries: Vec<_> = episodes
         .chain(
             log.gaps()

@@ -22,8 +22,8 @@ pub(crate) fn all(app: &App) -> Vec<Paused> {
         let changed = app
             .actions
             .iter()
-            .rfind(|it| it.object == object)
-            .map(|it| format!(", last changed here {} ago", age(Some(it.at), app.now)));
+            .rfind(|action| action.object == object)
+            .map(|action| format!(", last changed here {} ago", age(Some(action.at), app.now)));
         Paused {
             object,
             text: text + &changed.unwrap_or_default(),
@@ -34,19 +34,19 @@ pub(crate) fn all(app: &App) -> Vec<Paused> {
         .inventory
         .apps
         .iter()
-        .filter(|it| it.resting_sync.is_some());
-    let apps = apps.map(|it| {
+        .filter(|application| application.resting_sync.is_some());
+    let apps = apps.map(|application| {
         paused(
-            it.reference(),
-            format!("auto-sync of {} is paused", it.meta.name()),
+            application.reference(),
+            format!("auto-sync of {} is paused", application.meta.name()),
             Operation::App(AppOperation::AutoSync(true)),
         )
     });
-    let nodes = app.derived.totals.nodes.iter().filter(|it| it.cordoned);
-    let nodes = nodes.map(|it| {
+    let nodes = app.derived.totals.nodes.iter().filter(|node| node.cordoned);
+    let nodes = nodes.map(|node| {
         paused(
-            ObjectRef::new("Node", "", &it.node),
-            format!("{} is cordoned", it.label),
+            ObjectRef::new("Node", "", &node.node),
+            format!("{} is cordoned", node.label),
             Operation::Node(NodeOperation::Uncordon),
         )
     });
@@ -58,7 +58,7 @@ pub(crate) fn restore(app: &mut App) {
     let selected = current(app);
     match all(app)
         .into_iter()
-        .min_by_key(|it| Some(&it.object) != selected.as_ref())
+        .min_by_key(|paused| Some(&paused.object) != selected.as_ref())
     {
         Some(paused) => {
             request_action(app, ActionRequest::new(paused.restore, vec![paused.object]))

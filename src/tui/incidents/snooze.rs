@@ -95,7 +95,7 @@ fn set(app: &mut App, id: &str, reason: &str, hours: Option<i64>) {
         .log
         .episodes
         .iter_mut()
-        .find(|it| it.ended.is_none() && it.id == id)
+        .find(|episode| episode.ended.is_none() && episode.id == id)
     else {
         return app.notify("the incident has changed, and was not snoozed");
     };

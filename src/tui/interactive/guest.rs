@@ -39,7 +39,7 @@ pub(super) fn open(app: &mut App, guest: Guest) {
 
 /// Passes the command on to the gate, unless the user has turned to something else.
 pub(super) fn on_command(app: &mut App, guest: &ObjectRef, command: Result<Vec<String>, String>) {
-    let awaited = app.interactive.awaited_guest.take_if(|it| *it == *guest);
+    let awaited = app.interactive.awaited_guest.take_if(|awaited| *awaited == *guest);
     if awaited.is_none() {
         return;
     }

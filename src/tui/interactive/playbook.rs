@@ -115,7 +115,7 @@ fn search(app: &mut App, object: ObjectRef, checked: Option<PlaybookRun>) {
 
 /// Continues with the playbooks that were found, unless the user has turned to something else.
 pub(super) fn on_found(app: &mut App, id: u64, found: Result<Vec<PlaybookRun>, String>) {
-    let Some(search) = app.interactive.playbooks.search.take_if(|it| it.id == id) else {
+    let Some(search) = app.interactive.playbooks.search.take_if(|search| search.id == id) else {
         return;
     };
     app.notice = None;

@@ -175,9 +175,9 @@ pub(super) fn rollback_key(app: &mut App, key: KeyEvent, mut list: Box<RollbackL
         KeyCode::Up | KeyCode::Char('k') => list.cursor = list.cursor.saturating_sub(1),
         KeyCode::Down | KeyCode::Char('j') => list.cursor = (list.cursor + 1).min(last),
         KeyCode::Char('p') if list.automated => {
-            let rollback = list.history.get(list.cursor).map(|it| {
+            let rollback = list.history.get(list.cursor).map(|entry| {
                 LeftChange::Operation(
-                    Operation::App(AppOperation::Rollback(it.id)),
+                    Operation::App(AppOperation::Rollback(entry.id)),
                     vec![list.object.clone()],
                     Vec::new(),
                     None,

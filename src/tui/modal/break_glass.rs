@@ -203,10 +203,10 @@ fn wrapped(text: &str, style: Style, room: usize) -> Vec<Line<'static>> {
 
 /// Returns a sentence to append, if something is yet to be put back.
 fn reminder(app: &App) -> String {
-    paused::all(app).first().map_or_else(String::new, |it| {
+    paused::all(app).first().map_or_else(String::new, |paused| {
         format!(
             ". To put back: {}; {} restores it",
-            it.text,
+            paused.text,
             app.keys.key(Act::Restore)
         )
     })

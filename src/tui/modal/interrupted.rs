@@ -126,7 +126,7 @@ fn unfinished_rebind(app: &App, intent: &Record) -> Option<String> {
         intent
             .objects
             .iter()
-            .any(|it| it.ends_with(pv.meta.uid.as_str()))
+            .any(|object| object.ends_with(pv.meta.uid.as_str()))
     })?;
     let pvc = former_pvc(pv)?;
     Some(format!(

@@ -90,14 +90,14 @@ pub(super) fn pane(app: &App, width: u16, mut free_rows: usize) -> Pane {
     let mut others = super::pushes::lines(app, width.into());
     let calm = apps
         .iter()
-        .filter(|it| !needs_attention(it))
+        .filter(|application| !needs_attention(application))
         .take(MAX_HEALTHY);
-    others.extend(calm.map(|it| {
+    others.extend(calm.map(|application| {
         PaneLine::plain(super::format::row(
             &app.theme,
             app.theme.symbol(Level::Ok),
-            Span::styled(display_name(app, it), app.theme.dim()),
-            &crate::domain::counted(it.resources.len(), "object"),
+            Span::styled(display_name(app, application), app.theme.dim()),
+            &crate::domain::counted(application.resources.len(), "object"),
             width.into(),
         ))
     }));

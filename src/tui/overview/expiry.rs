@@ -17,17 +17,17 @@ pub(super) fn lines(app: &App, width: usize) -> Vec<PaneLine> {
         .custom("Certificate")
         .into_iter()
         .flat_map(|all| all.iter())
-        .filter(|it| app.shows_namespace(it.meta.namespace()));
+        .filter(|certificate| app.shows_namespace(certificate.meta.namespace()));
     let mut soon: Vec<_> = certificates
-        .filter_map(|it| {
-            let days = it
+        .filter_map(|certificate| {
+            let days = certificate
                 .text("status.notAfter")?
                 .parse::<Time>()
                 .ok()?
                 .duration_since(app.now)
                 .as_hours()
                 / 24;
-            (1..SOON_DAYS).contains(&days).then(|| (days, &it.meta.key))
+            (1..SOON_DAYS).contains(&days).then(|| (days, &certificate.meta.key))
         })
         .collect();
     soon.sort();

@@ -121,7 +121,7 @@ fn incidents_in<'a>(
     namespace: Option<&'a str>,
 ) -> impl Iterator<Item = &'a Incident> {
     let all = survey.incidents.iter();
-    let snoozed: Vec<&str> = app.incidents.snoozed(app.now).map(|it| &*it.id).collect();
+    let snoozed: Vec<&str> = app.incidents.snoozed(app.now).map(|episode| &*episode.id).collect();
     all.filter(move |incident| concerns(incident, namespace) && !snoozed.contains(&&*incident.id))
 }
 
@@ -260,7 +260,7 @@ fn incident_lines(
             level(incident),
             &format!(
                 "{}{}",
-                if app.incidents.episode(incident).is_some_and(|it| it.new) {
+                if app.incidents.episode(incident).is_some_and(|episode| episode.new) {
                     "NEW "
                 } else {
                     ""
@@ -402,7 +402,7 @@ fn details(app: &App, survey: &Scan, incident: &Incident, size: (usize, usize)) 
     let text = app
         .incidents
         .episode(incident)
-        .and_then(|it| history::recurrence(app, it))
+        .and_then(|episode| history::recurrence(app, episode))
         .unwrap_or(text);
     let dim = app.theme.dim();
     let lines = labelled(

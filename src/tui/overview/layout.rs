@@ -45,7 +45,7 @@ pub(in crate::tui) fn overview(frame: &mut Frame<'_>, area: Rect, app: &App) -> 
     let mut draw = |area, rows: &[&[usize]]| {
         let rows = rows
             .iter()
-            .map(|row| Vec::from_iter(row.iter().copied().filter(|it| shown.contains(it))));
+            .map(|row| Vec::from_iter(row.iter().copied().filter(|pane| shown.contains(pane))));
         column(
             frame,
             area,

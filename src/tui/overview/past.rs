@@ -29,16 +29,16 @@ pub(super) fn paused(app: &App, width: usize) -> Vec<PaneLine> {
     } else {
         format!("{key} restore")
     };
-    let line = |it: paused::Paused| {
+    let line = |change: paused::Paused| {
         PaneLine::about(
             row(
                 theme,
                 theme.symbol(Level::Warning),
-                Span::styled(it.text, theme.text()),
+                Span::styled(change.text, theme.text()),
                 &hint,
                 width,
             ),
-            it.object,
+            change.object,
         )
     };
     paused::all(app).into_iter().map(line).collect()
@@ -52,8 +52,8 @@ pub(super) fn lines(app: &App, width: usize) -> Vec<PaneLine> {
             object,
         )
     };
-    let is_shown = |it: &&Episode| {
-        it.objects()
+    let is_shown = |episode: &&Episode| {
+        episode.objects()
             .iter()
             .any(|object| app.shows_namespace(&object.key.namespace))
     };
@@ -80,7 +80,7 @@ pub(super) fn lines(app: &App, width: usize) -> Vec<PaneLine> {
         .incidents
         .snoozed(app.now)
         .filter(is_shown)
-        .filter_map(|it| Some((it, it.snooze.as_ref()?)))
+        .filter_map(|episode| Some((episode, episode.snooze.as_ref()?)))
     {
         let until = snooze.until.map_or_else(String::new, |at| {
             format!(" until {}", history::clock(app, at, app.now))
@@ -90,13 +90,13 @@ pub(super) fn lines(app: &App, width: usize) -> Vec<PaneLine> {
             .found
             .iter()
             .flat_map(|scan| &scan.incidents)
-            .find(|it| *it.id == episode.id);
-        lines.extend(incident.map(|it| {
+            .find(|incident| *incident.id == episode.id);
+        lines.extend(incident.map(|incident| {
             line(
                 ("z", theme.dim()),
                 &episode.title,
                 &format!("\"{}\"{until}", snooze.reason),
-                it.subject.clone(),
+                incident.subject.clone(),
             )
         }));
     }

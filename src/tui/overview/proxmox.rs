@@ -94,7 +94,7 @@ fn hosts(app: &App, width: u16) -> Vec<PaneLine> {
             lines.push(host_line(app, state, node, width));
             let components = pve_health::components(state, &node.name, &app.profile);
             let faulty = components.iter();
-            for component in faulty.filter(|it| it.is_faulty() && !it.shows_in_storage) {
+            for component in faulty.filter(|component| component.is_faulty() && !component.shows_in_storage) {
                 let text = format!("{}: {}", component.title(), component.state);
                 let level = component.level.unwrap_or_default();
                 lines.push(problem_line(app, level, &text, width));

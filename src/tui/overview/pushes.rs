@@ -28,21 +28,21 @@ fn commits(app: &App) -> Vec<(&Text, SyncedCommit<'_>)> {
         .inventory
         .apps
         .iter()
-        .filter(|it| app.shows_namespace(destination_namespace(it)))
+        .filter(|application| app.shows_namespace(destination_namespace(application)))
     {
         let done = application
             .history
             .iter()
-            .map(|it| (&it.revision, it.at, (Level::Ok, "synced")));
+            .map(|entry| (&entry.revision, entry.at, (Level::Ok, "synced")));
         let other = application
             .operation
             .iter()
-            .filter(|it| it.phase != Phase::Succeeded && !it.dry_run);
-        let other = other.map(|it| {
+            .filter(|sync| sync.phase != Phase::Succeeded && !sync.dry_run);
+        let other = other.map(|sync| {
             (
-                &it.revision,
-                it.started,
-                if it.finished.is_none() {
+                &sync.revision,
+                sync.started,
+                if sync.finished.is_none() {
                     (Level::Warning, "syncing")
                 } else {
                     (Level::Critical, "failed")
@@ -72,7 +72,7 @@ let Some(at) = at else {
         }
     }
     let mut all = Vec::from_iter(all);
-    all.sort_by_key(|(_, it)| Reverse(it.at));
+    all.sort_by_key(|(_, commit)| Reverse(commit.at));
     all.truncate(MAX_ROWS);
     all
 }
@@ -114,7 +114,7 @@ pub(super) fn lines(app: &App, width: usize) -> Vec<PaneLine> {
         let subject = app
             .commit_subjects
             .get(id)
-            .filter(|it| !it.is_empty())
+            .filter(|subject| !subject.is_empty())
             .cloned()
             .unwrap_or_else(|| short_revision(id));
         let apps = match commit.apps[..] {
@@ -137,9 +137,9 @@ pub(super) fn rollouts(app: &App, width: usize) -> Vec<PaneLine> {
         .inventory
         .replica_sets
         .iter()
-        .filter(|it| it.desired > 0 && app.shows_namespace(it.meta.namespace()))
+        .filter(|set| set.desired > 0 && app.shows_namespace(set.meta.namespace()))
         .collect();
-    sets.sort_by_key(|it| Reverse(it.meta.created.time()));
+    sets.sort_by_key(|set| Reverse(set.meta.created.time()));
     let lines = sets.into_iter().take(MAX_ROWS).filter_map(|set| {
         let text = format!(
             "{}/{} rolled out revision {}",

@@ -97,7 +97,7 @@ impl Filter {
     /// Whether a line is shown. Markers always are, because they explain gaps.
     pub(super) fn shows(&self, line: &Entry) -> bool {
         let satisfies = |term: &Term| term.pattern.matches(line) != term.is_exclusion;
-        let is_of = |it: &ChosenTemplate| it.catalog.id_of(&line.text) == Some(it.id);
+        let is_of = |chosen: &ChosenTemplate| chosen.catalog.id_of(&line.text) == Some(chosen.id);
         line.tone == Tone::Marker
             || self.terms.terms.iter().all(satisfies) && self.template.as_ref().is_none_or(is_of)
     }

@@ -52,7 +52,7 @@ impl TemplateList {
             texts.next().unwrap_or_else(|| line.to_owned())
         };
         let catalog = TemplateCatalog::of(&text, MAX_TEMPLATES, &display);
-        let last_lines = catalog.listed.iter().filter_map(|it| lines.get(it.last));
+        let last_lines = catalog.listed.iter().filter_map(|template| lines.get(template.last));
         Self {
             last_lines: last_lines.map(|line| (line.tone, line.stamp)).collect(),
             catalog: Arc::new(catalog),
@@ -142,7 +142,7 @@ impl TextView {
             let is_member = |line: &&Entry| chosen.catalog.id_of(&line.text) == Some(chosen.id);
             let member = self.lines.iter().find(is_member);
             let id = member.and_then(|line| list.catalog.id_of(&line.text));
-            let at = list.catalog.listed.iter().position(|it| Some(it.id) == id);
+            let at = list.catalog.listed.iter().position(|template| Some(template.id) == id);
             list.cursor = at.unwrap_or_default();
         }
         list.offset = self.templates.as_ref().map_or(0, |old| old.offset);
@@ -154,7 +154,7 @@ impl TextView {
         let is_due = self.templates.as_ref().is_some_and(|list| {
             let waited = now.duration_since(list.counted_at).as_secs();
             list.version != (self.received, self.lines.len())
-                && usize::try_from(waited).is_ok_and(|it| it >= list.lines / LINES_PER_SECOND)
+                && usize::try_from(waited).is_ok_and(|waited| waited >= list.lines / LINES_PER_SECOND)
         });
         if is_due {
             self.list_templates(now);

@@ -93,7 +93,7 @@ fn draw_limits(frame: &mut Frame<'_>, inner: Rect, app: &App, view: &TextView) {
         filter
             .template
             .as_ref()
-            .map(|it| format!("pattern {}", it.pattern)),
+            .map(|template| format!("pattern {}", template.pattern)),
     ];
     let limits: Vec<String> = limits.into_iter().flatten().collect();
     if !limits.is_empty() {
@@ -133,7 +133,7 @@ fn draw_lines(frame: &mut Frame<'_>, inner: Rect, app: &App, view: &TextView) ->
         let texts = view.styled(line);
         let marks: Vec<_> = texts.iter().map(|text| marks(view, &text.text)).collect();
         let rows = texts.iter().zip(&marks).flat_map(|(text, marks)| {
-            row_ranges(view, &text.text).map(move |it| (text, marks, it))
+            row_ranges(view, &text.text).map(move |range| (text, marks, range))
         });
         for (nth, (text, marks, range)) in rows.enumerate().skip(std::mem::take(&mut hidden)) {
             if y >= inner.bottom() {
@@ -251,7 +251,7 @@ fn marks(view: &TextView, text: &str) -> Vec<Range<usize>> {
             .filter
             .terms
             .required()
-            .flat_map(|it| it.marks(text))
+            .flat_map(|pattern| pattern.marks(text))
             .collect(),
     }
 }

@@ -58,7 +58,7 @@ fn mismatch(app: &App, origin: &Origin) -> Option<String> {
 /// Resolves a change, or returns the reason why it is refused.
 fn admit(app: &App, change: &RequestedChange) -> Result<ResolvedChange, String> {
     let pending = app.requests.all.iter();
-    let pending: Vec<_> = pending.filter(|it| !it.ticket.has_lapsed()).collect();
+    let pending: Vec<_> = pending.filter(|request| !request.ticket.has_lapsed()).collect();
     if pending.len() >= MAX_REQUESTS {
         return Err(format!(
             "the console already has {MAX_REQUESTS} requests: wait for their outcomes"

@@ -84,7 +84,7 @@ pub(crate) fn observe(app: &mut App, event: &Event) {
         Event::Outcome(id, Ok(outcome)) => {
             let running = app.requests.at(Stage::Running(*id));
             let is_command =
-                running.is_some_and(|it| matches!(it.change, ResolvedChange::Command(_)));
+                running.is_some_and(|request| matches!(request.change, ResolvedChange::Command(_)));
             let outcome = match outcome {
                 // a command can print anything, including the value of a Secret
                 Outcome::Failed(_) if is_command => {
@@ -110,7 +110,7 @@ pub(crate) fn observe(app: &mut App, event: &Event) {
         }
         Event::ContextSwitched(next) => {
             let reason = format!("the user switched the console to context {}", next.context);
-            while let Some(request) = app.requests.take(|it| !it.ticket.has_started()) {
+            while let Some(request) = app.requests.take(|request| !request.ticket.has_started()) {
                 request
                     .ticket
                     .finish(RequestOutcome::Refused(reason.clone()));

@@ -42,7 +42,7 @@ pub(crate) fn hints(app: &App, dialog: &RequestDialog) -> &'static [(&'static st
     let mut waiting = app.requests.waiting().peekable();
     match dialog {
         RequestDialog::List(_) if waiting.peek().is_none() => &[("esc", "back")],
-        RequestDialog::List(selected) if waiting.any(|it| Some(it.id) == *selected) => &[
+        RequestDialog::List(selected) if waiting.any(|request| Some(request.id) == *selected) => &[
             ("enter", "review"),
             ("x", "refuse"),
             ("↑↓", "choose"),

@@ -129,8 +129,8 @@ fn split(line: &str) -> Option<Vec<String>> {
 /// Whether a word starts with the key of a label and `=` or `!=`.
 fn is_label(word: &str) -> bool {
     let after_key =
-        word.trim_start_matches(|it: char| it.is_ascii_alphanumeric() || "-_./".contains(it));
-    word.starts_with(|it: char| it.is_ascii_alphanumeric())
+        word.trim_start_matches(|character: char| character.is_ascii_alphanumeric() || "-_./".contains(character));
+    word.starts_with(|character: char| character.is_ascii_alphanumeric())
         && (after_key.starts_with('=') || after_key.starts_with("!="))
 }
 

@@ -221,7 +221,7 @@ fn the_line_is_that_of_the_field_or_its_nearest_parent() {
 fn the_line_of_an_item_is_that_of_its_dash() {
     let lines = Lines::of("a:\n- |\n  - x\n-\n  b: &c {d: 1}\n- *c\n");
     let path = |path: &str| path.parse().unwrap();
-    let found = ["a[0]", "a[1]", "a[1].b.d", "a[2].d"].map(|it| lines.line(0, &path(it)));
+    let found = ["a[0]", "a[1]", "a[1].b.d", "a[2].d"].map(|text| lines.line(0, &path(text)));
     assert_eq!(found, [2, 4, 5, 6]);
     assert_eq!(lines.literal(0, &path("a[0]")), Some("- x\n"));
 }

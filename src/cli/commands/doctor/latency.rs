@@ -62,7 +62,7 @@ async fn of_source(ctx: &Ctx, snapshot: &Snapshot, id: &SourceId) -> Option<Dura
                 .config
                 .argocd
                 .iter()
-                .find(|it| it.name == name.as_str())?;
+                .find(|argocd| argocd.name == name.as_str())?;
             return argocd::latency(&argo_settings(ctx, config).await.ok()?).await;
         }
         SourceId::Proxmox(name) => {
@@ -70,7 +70,7 @@ async fn of_source(ctx: &Ctx, snapshot: &Snapshot, id: &SourceId) -> Option<Dura
                 .config
                 .proxmox
                 .iter()
-                .find(|it| it.name == name.as_str())?;
+                .find(|proxmox| proxmox.name == name.as_str())?;
             let settings = proxmox_settings(ctx, config).await.ok()?;
             return proxmox::latency(&settings, ctx.timeout()).await;
         }

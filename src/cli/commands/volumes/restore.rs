@@ -73,7 +73,7 @@ impl RestoreArgs {
             .map(|name| ObjectRef::new(CONTENT, "", name));
         let backup = self.backup.iter().map(|name| {
             let found = backup::all(inventory).find(|backup| backup.meta.name() == name.as_str());
-            found.map_or_else(|| Kind::Backup.at(&Key::new("", name)), |it| it.reference())
+            found.map_or_else(|| Kind::Backup.at(&Key::new("", name)), |backup| backup.reference())
         });
         snapshot.chain(content).chain(backup).next()
     }

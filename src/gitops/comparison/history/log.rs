@@ -336,7 +336,7 @@ impl AppHistory {
                 .ok()?
                 .objects
                 .iter()
-                .find(|it| object_of(it) == object_of(live))
+                .find(|object| object_of(object) == object_of(live))
                 .cloned()
         };
         let current = declared(self.build_at(&self.head.clone())?).unwrap_or_default();

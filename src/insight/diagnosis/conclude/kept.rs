@@ -92,7 +92,7 @@ fn after_refusal(cx: &Context<'_>, finding: &mut Finding) {
     let key = finding
         .facts
         .get("guarded")
-        .and_then(|it| it.split_once('/'));
+        .and_then(|guarded| guarded.split_once('/'));
     let pvc = key.and_then(|(namespace, name)| inventory.claims.find(namespace, name));
     let pv = pvc.and_then(|pvc| inventory.volumes.find("", &pvc.volume));
     if is_elsewhere {

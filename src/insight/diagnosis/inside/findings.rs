@@ -109,7 +109,7 @@ impl InsideResults {
             .filter(|proposal| !proposal.unless.as_ref().is_some_and(is_explained))
             .map(|proposal| proposal.cause.clone())
             // A program that works may log an error that it does not mind.
-            .filter(|cause| diagnosis.fault || cause.evidence.iter().all(|it| it.log.is_none()))
+            .filter(|cause| diagnosis.fault || cause.evidence.iter().all(|evidence| evidence.log.is_none()))
             .collect();
         for bearing in &self.bearings {
             let concerned = causes.iter_mut().filter(|cause| bearing.concerns(cause));

@@ -93,7 +93,7 @@ impl Catalog {
 fn merge(templates: impl Iterator<Item = Listed>) -> (Vec<Listed>, FxHashMap<usize, usize>) {
     let (mut listed, mut merged) = (Vec::<Listed>::new(), FxHashMap::default());
     for template in templates {
-        match listed.iter_mut().find(|it| it.pattern == template.pattern) {
+        match listed.iter_mut().find(|known| known.pattern == template.pattern) {
             Some(same) => {
                 same.count += template.count;
                 same.last = same.last.max(template.last);
@@ -102,7 +102,7 @@ fn merge(templates: impl Iterator<Item = Listed>) -> (Vec<Listed>, FxHashMap<usi
             None => listed.push(template),
         }
     }
-    listed.compact_sort_by_key(|it| Reverse(it.count));
+    listed.compact_sort_by_key(|template| Reverse(template.count));
     (listed, merged)
 }
 
@@ -116,7 +116,7 @@ fn pattern(line: &str, samples: &[String], status: Option<u16>) -> String {
     let words = line.split_whitespace().map(|word| {
         let others: Vec<Option<&str>> = samples.iter_mut().map(Iterator::next).collect();
         let field = word.split_inclusive('=').next().filter(|name| {
-            let is_shared = |other: &Option<&str>| other.is_some_and(|it| it.starts_with(name));
+            let is_shared = |other: &Option<&str>| other.is_some_and(|other| other.starts_with(name));
             name.ends_with('=') && !is_variable(name) && others.iter().all(is_shared)
         });
         let (name, value) = word.split_at(field.map_or(0, str::len));
@@ -144,7 +144,7 @@ mod tests {
         let text = format!("job done took=3s\n\n{}", mails.concat());
         let catalog = Catalog::of(&text, 9, &str::to_owned);
         let listed = catalog.listed.iter();
-        let listed: Vec<_> = listed.map(|it| (it.count, it.last, &*it.pattern)).collect();
+        let listed: Vec<_> = listed.map(|template| (template.count, template.last, &*template.pattern)).collect();
         let expected = [
             (5, 6, "cannot send mail to <*>"),
             (1, 0, "job done took=<*>"),

@@ -50,7 +50,7 @@ pub(super) fn detach_on_stop(input: &FixInput<'_>, cause: &Cause) -> Result<Prop
     let (mut edits, mut grace) = (Vec::new(), None);
     for mount in mounts_of(input, cause) {
         let container = target.container(&mount.container.name);
-        if let Some(container) = container.filter(|it| it.spec["lifecycle"]["preStop"].is_null())
+        if let Some(container) = container.filter(|container| container.spec["lifecycle"]["preStop"].is_null())
             && let Some(hook) = pod
                 .as_ref()
                 .and_then(|(pod, _)| StopHook::of(&pod.spec, &mount))

@@ -67,7 +67,7 @@ pub(super) fn propose(
         }
         let container = target.container(name);
         let request =
-            container.and_then(|it| quantity(&it.spec["resources"]["requests"][resource]));
+            container.and_then(|container| quantity(&container.spec["resources"]["requests"][resource]));
         let basis = match request {
             _ if exceeding.is_some() => "twice what its pods use",
             Some(_) => {

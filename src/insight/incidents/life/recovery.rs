@@ -51,7 +51,7 @@ pub(crate) fn is_recovering(inventory: &Inventory, profile: &Profile, cause: &Ca
                     || cause
                         .evidence
                         .iter()
-                        .find_map(|it| it.log.as_ref())
+                        .find_map(|evidence| evidence.log.as_ref())
                         .is_some_and(passes_probe)
             }
             _ => false,
@@ -103,7 +103,7 @@ pub(super) fn is_changing(
         || own
             .iter()
             .chain(&episode.tracking.blocked)
-            .filter_map(|it| scan.diagnoses.get(it))
+            .filter_map(|blocked| scan.diagnoses.get(blocked))
             .any(|found| found.on_its_way)
 }
 
@@ -138,8 +138,8 @@ pub(super) fn last_change(
     });
     let by_hand = actions
         .iter()
-        .filter(|it| own.contains(&inventory.workload_of(&it.object)))
-        .map(|it| (it.at, stored_text(&it.what)));
+        .filter(|action| own.contains(&inventory.workload_of(&action.object)))
+        .map(|action| (action.at, stored_text(&action.what)));
     let changes = syncs.chain(by_hand).filter(|(at, _)| *at > episode.noticed);
     changes.max().map(|(_, change)| change)
 }

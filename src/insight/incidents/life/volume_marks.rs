@@ -124,7 +124,7 @@ impl VolumeMark {
     pub(super) fn last_policy(&self, inventory: &Inventory, saved: Option<&SavedVolume>) -> Text {
         match inventory.removed_volume(&self.uid) {
             Some(last) => last.reclaim.clone(),
-            None if self.gone.is_none() && saved.is_some_and(|it| it.saved > self.seen) => {
+            None if self.gone.is_none() && saved.is_some_and(|summary| summary.saved > self.seen) => {
                 RETAIN.into()
             }
             None if self.policy.is_empty() => DELETE.into(),

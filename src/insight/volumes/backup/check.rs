@@ -99,7 +99,7 @@ impl<'a> Backups<'a> {
         let mut fallback = self.without_backups(pvc.meta.namespace());
         if let Some(best) = best
             .as_ref()
-            .filter(|it| deleted.is_some() && it.copy.is_some())
+            .filter(|best| deleted.is_some() && best.copy.is_some())
         {
             fallback.reason = format!("{}; {}", best.reason, fallback.reason);
         }
@@ -258,7 +258,7 @@ impl<'a> Backups<'a> {
                 let (status, state) = match disk.ready_since {
                     None => (BackupStatus::None, "is not ready to use".into()),
                     _ if disk.is_being_deleted => (BackupStatus::None, "is being deleted".into()),
-                    _ if deleted.is_some_and(|it| it(&disk.snapshot)) => {
+                    _ if deleted.is_some_and(|is_deleted| is_deleted(&disk.snapshot)) => {
                         (BackupStatus::None, DELETED_TOO.into())
                     }
                     Some(at) => match outlives_volume(self.inventory, pvc, None, None) {
@@ -310,7 +310,7 @@ let is_deleted = deleted?;
             .records
             .disk(record)
             .is_some_and(|disk| self.is_restored(disk));
-        let tie = outlives_volume(self.inventory, pvc, handle, class.map(|it| &**it));
+        let tie = outlives_volume(self.inventory, pvc, handle, class.map(|class| &**class));
         let own =
             (record.kind == RecordKind::VolumeSnapshot).then(|| record.object.meta.key.clone());
         let mut keys = sharing

@@ -46,8 +46,8 @@ impl<'a> Copies<'a> {
         let inventory = self.inventory;
         let backups = velero::all(inventory).filter(|backup| {
             let volumes = self.volumes_in(backup);
-            let is_recorded = |it: &CopiedVolume| {
-                it.namespace == pvc.namespace && it.pvc.as_ref() == Some(&pvc.name)
+            let is_recorded = |volume: &CopiedVolume| {
+                volume.namespace == pvc.namespace && volume.pvc.as_ref() == Some(&pvc.name)
             };
             volumes.iter().any(is_recorded)
                 || has_unrecorded_snapshots(backup)
@@ -107,7 +107,7 @@ let record = as_record(content)?;
 
     fn source(&self, sources: &HashMap<&str, &Key>, copy: &Custom) -> Option<Key> {
         let copies = [Some(copy), self.snapshot_of(copy)].into_iter();
-        let mut recorded = copies.flatten().filter_map(|it| sources.get(&*it.meta.uid));
+        let mut recorded = copies.flatten().filter_map(|copy| sources.get(&*copy.meta.uid));
         recorded.next().map(|key| (*key).clone()).or_else(|| {
             // A kept PV still names the PVC that is gone.
             let source = copy.text("spec.source.volumeHandle")?;
@@ -154,7 +154,7 @@ let record = as_record(content)?;
             let named = named.filter_map(Value::as_str);
             all.extend(
                 named
-                    .filter(|it| !it.contains(['*', '?', '[']))
+                    .filter(|name| !name.contains(['*', '?', '[']))
                     .map(Text::from),
             );
         }

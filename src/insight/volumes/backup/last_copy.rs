@@ -133,7 +133,7 @@ impl Backups<'_> {
             let first = records
                 .contents
                 .binding(record)
-                .and_then(|it| it.records().next());
+                .and_then(|binding| binding.records().next());
             let record = first.unwrap_or(record);
             let own = || match record.kind {
                 // an imported one may have the same name in another namespace

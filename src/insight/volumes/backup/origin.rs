@@ -64,8 +64,8 @@ impl<'a> VolumeHistory<'a> {
         let present = all.iter().copied().find(|pv| is_bound(pv));
         // Unless somebody chose the present volume, it counts only once it has been in use for a while.
         let has_settled = |former: &Volume| {
-            present.is_some_and(|it| {
-                seconds_in_use(it, now) > seconds_in_use(former, now).clamp(DAY, 7 * DAY)
+            present.is_some_and(|present| {
+                seconds_in_use(present, now) > seconds_in_use(former, now).clamp(DAY, 7 * DAY)
             })
         };
         let former = predecessors(inventory, pvc).into_iter().map(|pv| &**pv);
@@ -165,7 +165,7 @@ impl<'a> VolumeHistory<'a> {
             (_, CopiedFrom::Unknown) => 0,
             (Preferred::Of(own), CopiedFrom::Volume(pv)) if own.meta.key == pv.meta.key => 0,
             (_, CopiedFrom::Volume(pv))
-                if !was_chosen(pv) && self.all.iter().any(|it| first_use(it) < first_use(pv)) =>
+                if !was_chosen(pv) && self.all.iter().any(|other| first_use(other) < first_use(pv)) =>
             {
                 2
             }

@@ -80,7 +80,7 @@ pub(crate) fn vm_snapshot_owner(inventory: &Inventory, object: &ObjectRef) -> Op
     if &*object.kind == VM_SNAPSHOT_CONTENT {
         let owner = vm_snapshot_of(inventory, &object.key);
         return owner
-            .filter(|it| deletes_content(it))
+            .filter(|owner| deletes_content(owner))
             .map(Custom::reference);
     }
     if &*object.kind != Kind::VolumeSnapshot.as_str() {

@@ -197,7 +197,7 @@ fn check_can_run(inventory: &Inventory, velero: &str, pod: &Pod) -> Result<Optio
         return Err(NoWay::VeleroDown(server.meta.key.clone()));
     }
     let mut agents = inventory.pods.in_namespace(velero);
-    if agents.any(|it| it.node == pod.node && is_node_agent(it)) {
+    if agents.any(|agent| agent.node == pod.node && is_node_agent(agent)) {
         return Ok(None);
     }
     let unread = inventory.why_not_read(Kind::Pod, velero).map(Some);
@@ -208,7 +208,7 @@ fn check_can_run(inventory: &Inventory, velero: &str, pod: &Pod) -> Result<Optio
 fn is_node_agent(pod: &Pod) -> bool {
     let owner = pod.meta.controller();
     let is_agent = pod.meta.labels.is("role", NODE_AGENT)
-        || owner.is_some_and(|it| it.kind == "DaemonSet" && it.name.starts_with(NODE_AGENT));
+        || owner.is_some_and(|owner| owner.kind == "DaemonSet" && owner.name.starts_with(NODE_AGENT));
     is_agent && pod.is_ready() && pod.meta.deleting.is_none()
 }
 
@@ -269,7 +269,7 @@ fn first_named_object(pod: &PodSpec) -> Option<String> {
         EnvValue::Secret(name, ..) => secret(name),
         _ => None,
     });
-    let sources = pod.all_containers().flat_map(|it| &it.env_from);
+    let sources = pod.all_containers().flat_map(|container| &container.env_from);
     let sources = sources.filter_map(|source| match source {
         EnvFrom::ConfigMap(name, _) => config_map(name),
         EnvFrom::Secret(name, _) => secret(name),

@@ -31,7 +31,7 @@ pub(crate) fn deleting_classes(inventory: &Inventory) -> impl Iterator<Item = &S
         .filter(|class| {
             !excluded
                 .iter()
-                .any(|it| glob_matches(it, class.meta.name()))
+                .any(|pattern| glob_matches(pattern, class.meta.name()))
         })
 }
 

@@ -205,7 +205,7 @@ pub(crate) fn former_backup(
     let is_later_snapshot = |snapshot: &Key| {
         let snapshots = inventory.custom(Kind::VolumeSnapshot.as_str());
         let snapshot = snapshots.and_then(|all| all.get(snapshot));
-        snapshot.is_some_and(|it| it.meta.created.time().is_some_and(is_later))
+        snapshot.is_some_and(|snapshot| snapshot.meta.created.time().is_some_and(is_later))
     };
     let backups = Backups::new(&inventory, profile.backup_max_age_days, now);
     let own = backups.check_after(&pvc, &is_later_snapshot);

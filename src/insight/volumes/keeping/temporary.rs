@@ -127,7 +127,7 @@ impl Name {
                 let mut fits = |length| {
                     parts
                         .next()
-                        .is_some_and(|it| it.len() == length && is_hex(it))
+                        .is_some_and(|part| part.len() == length && is_hex(part))
                 };
                 lengths.iter().all(|length| fits(*length)) && parts.next().is_some()
             }),
@@ -141,7 +141,7 @@ impl Rule {
         match self.sign {
             Sign::Label { key, value } => {
                 let found: &str = pvc.meta.labels.get(key)?;
-                let fits = value.is_none_or(|it| it == found) && self.name.fits(name, found, found);
+                let fits = value.is_none_or(|wanted| wanted == found) && self.name.fits(name, found, found);
                 fits.then(|| purpose.into())
             }
             Sign::Owner { group, kinds } => {

@@ -51,7 +51,7 @@ pub(super) fn migration_obstacle(world: &World, migration: &Value) -> Option<Str
     if has_ended(&vmi) {
         return Some("Cannot migrate VMI in finalized state.".into());
     }
-    if let Some(blocker) = condition(&vmi, "LiveMigratable").filter(|it| it["status"] == "False") {
+    if let Some(blocker) = condition(&vmi, "LiveMigratable").filter(|condition| condition["status"] == "False") {
         let (reason, message) = (text(blocker, "/reason"), text(blocker, "/message"));
         return Some(format!(
             "Cannot migrate VMI, Reason: {reason}, Message: {message}"

@@ -132,7 +132,7 @@ pub(crate) fn handle(
     };
     if !items(&options["dryRun"]).contains(&json!("All")) {
         if let Some((vmi, seconds)) = vmi.zip(grace_period) {
-            update(world, &vmi, |it| it["spec"][GRACE_PERIOD] = json!(seconds));
+            update(world, &vmi, |stored| stored["spec"][GRACE_PERIOD] = json!(seconds));
         }
         apply(world, &object, effect);
     }

@@ -100,7 +100,7 @@ fn create_pod(world: &World, vmi: &Value, at: Timestamp) {
 
 /// Copies the reason why the pod is not scheduled.
 fn report_scheduling(world: &World, vmi: &Value, pod: &Value) {
-    let refusal = condition(pod, "PodScheduled").filter(|it| it["status"] == "False");
+    let refusal = condition(pod, "PodScheduled").filter(|condition| condition["status"] == "False");
     update(world, vmi, |stored| match refusal {
         Some(refusal) => set_condition(stored, refusal.clone()),
         None => remove_condition(stored, "PodScheduled"),

@@ -30,7 +30,7 @@ pub(crate) fn set_defaults(migration: &mut Value) {
 
 fn migrations_of(world: &World, vmi: &Value) -> Vec<Value> {
     let (namespace, name) = key(vmi);
-    world.matching_in(MIGRATION, namespace, |it| it["spec"]["vmiName"] == name)
+    world.matching_in(MIGRATION, namespace, |migration| migration["spec"]["vmiName"] == name)
 }
 
 /// Returns the migration of a VMI that has not ended.
@@ -41,8 +41,8 @@ pub(crate) fn in_flight(world: &World, vmi: &Value) -> Option<Value> {
 
 pub(super) fn tick(world: &World, at: Timestamp) {
     evacuate(world, at);
-    let is_held = |it: &Value| items(&it["metadata"]["finalizers"]).contains(&json!(FINALIZER));
-    for migration in world.matching(MIGRATION, |it| !has_ended(it) || is_held(it)) {
+    let is_held = |migration: &Value| items(&migration["metadata"]["finalizers"]).contains(&json!(FINALIZER));
+    for migration in world.matching(MIGRATION, |migration| !has_ended(migration) || is_held(migration)) {
         if has_ended(&migration) {
             release(world, &migration, &[FINALIZER]);
         } else {
@@ -127,7 +127,7 @@ fn advance(world: &World, migration: &Value, vmi: &Value, at: Timestamp) -> Opti
         ("Scheduled", Some(pod)) => {
             let source = launcher::guest_pod(vmi, &pods).map(|source| text(source, "/metadata/name"));
             let state = json!({"migrationUid": migration["metadata"]["uid"], "mode": "PreCopy", "sourceNode": vmi["status"]["nodeName"], "sourcePod": source, "targetNode": pod["spec"]["nodeName"], "targetPod": text(pod, "/metadata/name")});
-            update(world, vmi, |it| set_status(it, "migrationState", state));
+            update(world, vmi, |stored| set_status(stored, "migrationState", state));
             Some("PreparingTarget")
         }
         ("PreparingTarget", _) => Some("TargetReady"),
@@ -141,9 +141,9 @@ fn advance(world: &World, migration: &Value, vmi: &Value, at: Timestamp) -> Opti
 
 /// Returns the seconds that an evacuation stays Pending. They double with each one that failed.
 fn back_off(world: &World, migration: &Value, vmi: &Value) -> i64 {
-    let is_evacuation = |it: &Value| it["metadata"]["annotations"][EVACUATION].is_string();
+    let is_evacuation = |migration: &Value| migration["metadata"]["annotations"][EVACUATION].is_string();
     let all = migrations_of(world, vmi).into_iter();
-    let failed = all.filter(|it| is_evacuation(it) && it["status"]["phase"] == "Failed");
+    let failed = all.filter(|migration| is_evacuation(migration) && migration["status"]["phase"] == "Failed");
     match failed.count() {
         count if count > 0 && is_evacuation(migration) => 1 << count.min(8),
         _ => 0,
@@ -151,7 +151,7 @@ fn back_off(world: &World, migration: &Value, vmi: &Value) -> i64 {
 }
 
 fn report_unschedulable(world: &World, migration: &Value, target: &Value, at: Timestamp) {
-    if condition(target, "PodScheduled").is_some_and(|it| it["status"] == "False") {
+    if condition(target, "PodScheduled").is_some_and(|condition| condition["status"] == "False") {
         let (namespace, _) = key(migration);
         let vmi = text(migration, "/spec/vmiName");
         let message =

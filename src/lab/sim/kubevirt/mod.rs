@@ -65,7 +65,7 @@ pub(crate) fn holds(object: &Value, kind: &str) -> bool {
 /// Adds a condition, or replaces the one of its type.
 pub(crate) fn set_condition(object: &mut Value, condition: Value) {
     let mut all = items(&object["status"]["conditions"]).to_vec();
-    match all.iter().position(|it| it["type"] == condition["type"]) {
+    match all.iter().position(|listed| listed["type"] == condition["type"]) {
         Some(index) => all[index] = condition,
         None => all.push(condition),
     }
@@ -109,7 +109,7 @@ pub(crate) fn update(world: &World, object: &Value, change: impl FnOnce(&mut Val
 fn release(world: &World, object: &Value, finalizers: &[&str]) {
     update(world, object, |stored| {
         if let Some(Value::Array(all)) = stored.pointer_mut("/metadata/finalizers") {
-            all.retain(|it| finalizers.iter().all(|own| it != own));
+            all.retain(|finalizer| finalizers.iter().all(|own| finalizer != own));
         }
     });
 }

@@ -29,7 +29,7 @@ enum Delay {
 }
 
 pub(super) fn tick(world: &World, at: Timestamp) {
-    let is_open = |it: &Value| it["status"]["complete"] != true && !holds(it, "Failure");
+    let is_open = |restore: &Value| restore["status"]["complete"] != true && !holds(restore, "Failure");
     for restore in world.matching(RESTORE, is_open) {
         let result = run(world, &restore, at);
         let (progressing, ready) = match &result {
@@ -104,7 +104,7 @@ fn run(world: &World, restore: &Value, at: Timestamp) -> Result<(Value, Value), 
                     new["metadata"]["labels"] = json!({STATE: name});
                 }
                 let mut overrides = items(&restore["spec"]["volumeRestoreOverrides"]).iter();
-                if let Some(own) = overrides.find(|it| it["volumeName"] == disk) {
+                if let Some(own) = overrides.find(|entry| entry["volumeName"] == disk) {
                     new["metadata"]["labels"] = own["labels"].clone();
                 }
                 put(world, new, at);
@@ -170,7 +170,7 @@ fn new_pvc(backup: &Value, name: &str, owner: Option<&Value>) -> Value {
 
 fn template_names(spec: &Value) -> Vec<&str> {
     let templates = items(&spec["dataVolumeTemplates"]).iter();
-    templates.map(|it| text(it, "/metadata/name")).collect()
+    templates.map(|template| text(template, "/metadata/name")).collect()
 }
 
 /// Points a disk at its restored PVC. A DataVolume from a template is renamed.

@@ -19,7 +19,7 @@ const FINALIZER: &str = "snapshot.kubevirt.io/vmsnapshot-protection";
 const DEADLINE_SECONDS: i64 = 300;
 
 pub(super) fn tick(world: &World, at: Timestamp) {
-    for snapshot in world.matching(SNAPSHOT, |it| is_deleted(it) || !has_ended(it)) {
+    for snapshot in world.matching(SNAPSHOT, |snapshot| is_deleted(snapshot) || !has_ended(snapshot)) {
         let content = content_of(world, &snapshot);
         if is_deleted(&snapshot) {
             let is_retained = snapshot["spec"]["deletionPolicy"] == "Retain";

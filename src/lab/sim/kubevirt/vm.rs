@@ -149,7 +149,7 @@ fn count_start_failure(vm: &mut Value, vmi: &Value, at: Timestamp) {
 fn status_of(vmi: &Value) -> &'static str {
     let migration = &vmi["status"]["migrationState"];
     let has_reason =
-        |kind: &str, reason: &str| condition(vmi, kind).is_some_and(|it| it["reason"] == reason);
+        |kind: &str, reason: &str| condition(vmi, kind).is_some_and(|found| found["reason"] == reason);
     if is_deleted(vmi) {
         "Stopping"
     } else if migration["startTimestamp"].is_string() && migration["endTimestamp"].is_null() {

@@ -145,7 +145,7 @@ impl Statement {
 
     fn keeps_files(&self, part: Option<&Part>) -> bool {
         let mut redirects = self.simple.redirects.iter();
-        let writes = redirects.any(|it| it.writes && it.target.text != "/dev/null");
+        let writes = redirects.any(|redirect| redirect.writes && redirect.target.text != "/dev/null");
         let is_plain = self.verb().is_some_and(|verb| CLUSTER_ONLY.contains(&verb));
         !writes && (is_plain || self.name() == "set" || self.only_reads(part))
     }
@@ -190,7 +190,7 @@ pub(super) fn without_local_wrappers(words: &[Word]) -> &[Word] {
     while let Some((first, arguments)) = words.split_first() {
         let name = base_name(&first.text);
         let mut wrappers = catalog().wrapper.iter();
-        let wrapper = wrappers.find(|it| it.names.iter().any(|known| known == name));
+        let wrapper = wrappers.find(|wrapper| wrapper.names.iter().any(|known| known == name));
         words = match wrapper {
             Some(wrapper) if LOCAL_WRAPPERS.contains(&name) => {
                 let rest = after_flags(&wrapper.values, arguments);
@@ -200,7 +200,7 @@ pub(super) fn without_local_wrappers(words: &[Word]) -> &[Word] {
             _ if name == "env"
                 && arguments
                     .first()
-                    .is_some_and(|it| !it.text.starts_with('-')) =>
+                    .is_some_and(|word| !word.text.starts_with('-')) =>
             {
                 strip_syntax(arguments)
             }
@@ -239,7 +239,7 @@ pub(super) fn state_before(
         match (statement.name(), statement.words.as_slice()) {
             ("cd", [_, to]) if !repeats && !to.dynamic && directories.len() < MAX_DIRECTORIES => {
                 let to = flags::with_home(to).unwrap_or_else(|| to.text.clone());
-                let entered: Vec<PathBuf> = directories.iter().map(|it| it.join(&to)).collect();
+                let entered: Vec<PathBuf> = directories.iter().map(|directory| directory.join(&to)).collect();
                 directories.extend(entered);
                 if to.starts_with(['-', '~']) {
                     directories.clear();
@@ -256,8 +256,8 @@ pub(super) fn state_before(
 /// The standard input of a statement, as far as the line shows it.
 pub(super) fn stdin(statements: &[Statement], index: usize) -> Stdin {
     let simple = &statements[index].simple;
-    let redirects = simple.redirects.iter().filter(|it| !it.writes);
-    let redirected: Vec<Word> = redirects.map(|it| it.target.clone()).collect();
+    let redirects = simple.redirects.iter().filter(|redirect| !redirect.writes);
+    let redirected: Vec<Word> = redirects.map(|redirect| redirect.target.clone()).collect();
     let previous = if simple.piped { index.checked_sub(1) } else { None };
     match (&simple.input, previous) {
         (_, Some(_)) if statements[index].pipes_group => None,

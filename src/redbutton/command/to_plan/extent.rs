@@ -68,7 +68,7 @@ impl Reached {
         self.edits_pv
             || !self.actions.is_empty()
             || !self.here.is_empty()
-            || unknown.any(|it| it.approval == Approval::Ignored)
+            || unknown.any(|unknown| unknown.approval == Approval::Ignored)
     }
 
     /// Whether nothing so far can have changed the objects that hold data.

@@ -115,7 +115,7 @@ pub(super) fn objects_in_files(
     let manifests = Reader::new(command).manifests(call)?;
     let objects = manifests
         .iter()
-        .map(|it| it.object(&scope(call), inventory));
+        .map(|manifest| manifest.object(&scope(call), inventory));
     let objects: Vec<ObjectRef> = objects.collect::<Option<_>>()?;
     (command.is_literal && !objects.is_empty()).then_some(objects)
 }
@@ -281,7 +281,7 @@ fn of_scaled(
     let minimum = call
         .values("--min", "--min")
         .last()
-        .and_then(|it| it.parse::<i32>().ok());
+        .and_then(|value| value.parse::<i32>().ok());
     objects.retain(|object| {
         let set = inventory
             .workloads(WorkloadKind::StatefulSet)

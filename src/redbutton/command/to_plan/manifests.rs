@@ -127,7 +127,7 @@ impl<'a> Reader<'a> {
         let is_local = !path.contains("://")
             && !path.contains(['*', '?', '[', '{', '$', '`'])
             && !path.starts_with('~')
-            && !["/dev/fd/", "/proc/"].iter().any(|it| path.starts_with(it));
+            && !["/dev/fd/", "/proc/"].iter().any(|prefix| path.starts_with(prefix));
         let directories = self.command.directories.iter();
         let mut paths: Vec<_> = directories.map(|directory| directory.join(path)).collect();
         paths.dedup();

@@ -56,7 +56,7 @@ pub fn plan_command(
         plan.commands = vec![judgement.line.clone()];
         plan.runs_as_typed = true;
         let command = single(judgement, Context::of(inventory));
-        let call = command.as_ref().and_then(|it| it.call());
+        let call = command.as_ref().and_then(|command| command.call());
         plan.premises.has_all_namespaces =
             call.is_some_and(|call| extent::scope(&call).all_namespaces);
         // a selector also matches the pods that are already terminating, which have no plan
@@ -92,7 +92,7 @@ pub(in crate::redbutton) fn is_drain(line: &str) -> bool {
     let all = commands(&judge_line(line, &Registry::default()), Context::Any);
     let mut calls = all
         .iter()
-        .filter(|it| it.is_kubectl())
-        .filter_map(|it| it.call());
+        .filter(|command| command.is_kubectl())
+        .filter_map(|command| command.call());
     calls.any(|call| matches!(call.words[..], ["drain", ..] | ["adm", "drain", ..]))
 }

@@ -58,7 +58,7 @@ impl AppClient for ApiApp<'_> {
 
     async fn commit(&self, revision: &str) -> Option<Response> {
         // the version of a chart is no commit
-        let id = Some(revision).filter(|it| it.bytes().all(|byte| byte.is_ascii_hexdigit()))?;
+        let id = Some(revision).filter(|revision| revision.bytes().all(|byte| byte.is_ascii_hexdigit()))?;
         Some(
             self.sender
                 .send(&self.place.subresource(&format!("/revisions/{id}/metadata")))

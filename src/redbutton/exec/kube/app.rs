@@ -107,7 +107,7 @@ impl Session<'_> {
         let client = self.writer.app_client(target);
         match operation.completion() {
             AppCompletion::Accepted(setting) => {
-                let followed = setting.map_or_else(|| app.follow(), |it| app.follow_setting(it));
+                let followed = setting.map_or_else(|| app.follow(), |setting| app.follow_setting(setting));
                 let done = operation.describe_accepted(target, followed.read_back().await?);
                 followed.after_self_heal(done).await
             }

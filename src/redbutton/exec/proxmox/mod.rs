@@ -107,7 +107,7 @@ impl PveWriter {
         if let Some(err) = self.state_mismatch(target).await {
             return WaitResult::not_sent(err);
         }
-        if let Some(shown) = plan.guest_terms(target).and_then(|it| it.digest.as_ref())
+        if let Some(shown) = plan.guest_terms(target).and_then(|terms| terms.digest.as_ref())
             && let Some(err) = self.config_mismatch(target, shown).await
         {
             return WaitResult::not_sent(err);

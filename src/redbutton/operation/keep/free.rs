@@ -240,7 +240,7 @@ impl Free {
         let events = session.list(&path).await.ok()?;
         let mut failures = events
             .iter()
-            .filter(|it| it["reason"] == "VolumeFailedDelete");
+            .filter(|event| event["reason"] == "VolumeFailedDelete");
         Some(failures.next_back()?["message"].as_str()?.to_owned())
     }
 }

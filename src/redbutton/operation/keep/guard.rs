@@ -114,7 +114,7 @@ fn removing(inputs: &Inputs<'_>) -> Result<Step, String> {
             || bound
                 .to_keep
                 .iter()
-                .all(|(_, it)| it.meta.key != pvc.meta.key)
+                .all(|(_, kept)| kept.meta.key != pvc.meta.key)
     });
     let unkept: Vec<String> = unkept.map(|pvc| pvc.meta.key.to_string()).collect();
     if !unkept.is_empty() {

@@ -96,8 +96,8 @@ fn impact(inventory: &Inventory, plan: &Custom) -> Vec<ImpactLine> {
     let subscriptions: Vec<&Custom> = subscriptions_of(inventory, plan).collect();
     let installs = |csv: &str| {
         let mut all = subscriptions.iter();
-        let own = all.find(|it| it.text("status.currentCSV") == Some(csv));
-        let installed = own.and_then(|it| it.text("status.installedCSV"));
+        let own = all.find(|subscription| subscription.text("status.currentCSV") == Some(csv));
+        let installed = own.and_then(|subscription| subscription.text("status.installedCSV"));
         let text = match installed.filter(|installed| *installed != csv) {
             Some(installed) => format!("it installs CSV {csv}, which replaces {installed}"),
             None => format!("it installs CSV {csv}"),
@@ -131,7 +131,7 @@ fn progress(plan: &Value) -> Progress {
         Some("Failed") => {
             let conditions = status["conditions"].as_array().into_iter().flatten();
             let failed = conditions.filter(|condition| condition["status"] == "False");
-            let mut messages = failed.chain([status]).map(|it| &it["message"]);
+            let mut messages = failed.chain([status]).map(|part| &part["message"]);
             let message = messages.find_map(Value::as_str);
             Progress::Failed(format!(
                 "is Failed: {}",

@@ -187,7 +187,7 @@ async fn deletion(
     is_alone: bool,
 ) -> Result<KubeCall, DryRun> {
     let (planned, target) = (object.planned, object.target());
-    let is_static = planned.resource.as_ref().is_some_and(|it| it.is_static);
+    let is_static = planned.resource.as_ref().is_some_and(|resource| resource.is_static);
     let mut call = if is_static {
         request::delete(target)
     } else {

@@ -59,7 +59,7 @@ fn is_listed(inventory: &Inventory, object: &ObjectRef) -> bool {
         let apps = inventory.apps_managing(&object.kind, &class.meta);
         let mut resources = apps.iter().flat_map(|app| &app.resources);
         is_left_forced(&class)
-            || resources.any(|it| it.reference() == *object && it.sync == SyncStatus::OutOfSync)
+            || resources.any(|resource| resource.reference() == *object && resource.sync == SyncStatus::OutOfSync)
     })
 }
 

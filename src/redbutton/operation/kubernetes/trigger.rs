@@ -94,13 +94,13 @@ pub(super) fn step(
 /// Returns an object's condition of this type, or null.
 pub(super) fn condition<'v>(object: &'v Value, kind: &str) -> &'v Value {
     let conditions = object["status"]["conditions"].as_array();
-    let found = conditions.and_then(|all| all.iter().find(|it| it["type"] == kind));
+    let found = conditions.and_then(|all| all.iter().find(|condition| condition["type"] == kind));
     found.unwrap_or(&Value::Null)
 }
 
 /// Returns what a condition says.
 pub(super) fn message(condition: &Value) -> &str {
-    let message = condition["message"].as_str().filter(|it| !it.is_empty());
+    let message = condition["message"].as_str().filter(|message| !message.is_empty());
     let text = message.or_else(|| condition["reason"].as_str());
     text.unwrap_or("it gives no reason")
 }

@@ -79,7 +79,7 @@ impl Rollback {
         let history = revisions(inputs.inventory, &self.undo.workload);
         let revision = history
             .iter()
-            .find(|it| it.meta.key == self.source.object.key)?;
+            .find(|revision| revision.meta.key == self.source.object.key)?;
         Some(caused::rollout(inputs, &workload, revision.template))
     }
 

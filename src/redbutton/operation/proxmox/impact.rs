@@ -267,7 +267,7 @@ fn backup(guest: &Guest, now: Time) -> ImpactLine {
 /// Returns the line that names the volumes which vzdump skips, if the guest has a backup.
 fn skipped_volumes(guest: &Guest) -> Option<ImpactLine> {
     let skipped = guest.unsaved_volumes(&Archive::NotRead);
-    let names: Vec<String> = skipped.iter().map(|(it, _)| it.to_string()).collect();
+    let names: Vec<String> = skipped.iter().map(|(volume, _)| volume.to_string()).collect();
     let has_backup = matches!(guest.backup_status(), GuestBackup::Usable(_));
     (has_backup && !names.is_empty()).then(|| {
         let text = format!(

@@ -185,7 +185,7 @@ fn applicable(
     let refusal = |detail: &str| Refusal::Wrong(object.clone(), format!("{label}{detail}"));
     let offered = Operation::for_guest(guest);
     let operation = match wanted {
-        Operation::Guest(operation) if offered.iter().any(|it| it.is_like(wanted)) => operation,
+        Operation::Guest(operation) if offered.iter().any(|other| other.is_like(wanted)) => operation,
         _ => return Err(refusal(&format!(" while it is {}", guest.status_label()))),
     };
     // in the cases below the server would accept the request, and its task would fail

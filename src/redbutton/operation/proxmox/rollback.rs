@@ -55,10 +55,10 @@ impl RollbackFacts {
         let volumes = guest.volumes();
         let is_on_zfs = |volume: &&GuestVolume| {
             let mut storages = state.storages.iter();
-            storages.any(|it| volume.storage() == Some(&*it.name) && ZFS.contains(&&*it.kind))
+            storages.any(|storage| volume.storage() == Some(&*storage.name) && ZFS.contains(&&*storage.kind))
         };
         let attached = volumes.iter().filter(|volume| volume.is_attached());
-        let on_zfs = attached.filter(is_on_zfs).map(|it| it.id.clone()).collect();
+        let on_zfs = attached.filter(is_on_zfs).map(|volume| volume.id.clone()).collect();
         let newer = guest.snapshots_after(snapshot);
         let backup = guest.newest_usable();
         Self {

@@ -23,7 +23,7 @@ pub(super) fn add(inputs: &Inputs<'_>, all: &mut Vec<Rebind>) -> Result<Vec<Impa
     while let Some(first) = all.get(next) {
         let mut found = Vec::new();
         for key in mounted_with(inventory, &first.to.pvc) {
-            if all.iter().any(|it| it.to.pvc == key) {
+            if all.iter().any(|rebind| rebind.to.pvc == key) {
                 continue;
             }
             match lost_volumes(inventory, &key).as_slice() {

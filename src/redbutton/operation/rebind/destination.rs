@@ -79,7 +79,7 @@ impl Destination {
 found if stays => found.found().cloned(),
 _ => None,
         };
-        if let Some(rival) = reserved_for(inventory, key).find(|it| Some(it.meta.name()) != pv) {
+        if let Some(rival) = reserved_for(inventory, key).find(|reserved| Some(reserved.meta.name()) != pv) {
             let name = rival.meta.name();
             return Err(
                 format!("PV {name} is reserved for PVC {key}: finish its rebind first").into(),
@@ -96,7 +96,7 @@ _ => None,
             tracking: Tracking::of(inventory),
         };
         if let Some(present) = present {
-            if let Some(owner) = present.meta.controller().filter(|it| it.kind == "Pod") {
+            if let Some(owner) = present.meta.controller().filter(|owner| owner.kind == "Pod") {
                 return Err(format!("PVC {key} ends with pod {}", owner.name).into());
             }
             if let Some(mismatch) = volume.and_then(|volume| Mismatch::of(&planned, volume)) {

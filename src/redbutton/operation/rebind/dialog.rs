@@ -214,10 +214,10 @@ fn restart(pod: &Pod) -> String {
 
 /// The command that makes these rebinds, or goes on with them.
 pub(super) fn command(all: &[Rebind]) -> String {
-    let volumes = all.iter().map(|it| it.pv().to_owned());
+    let volumes = all.iter().map(|rebind| rebind.pv().to_owned());
     let pvcs = all
         .iter()
-        .flat_map(|it| ["--to".into(), it.to.pvc.to_string()]);
+        .flat_map(|rebind| ["--to".into(), rebind.to.pvc.to_string()]);
     format!(
         "redbutton volumes rebind {}",
         shell_words(&Vec::from_iter(volumes.chain(pvcs)))
@@ -260,7 +260,7 @@ fn by_hand(inputs: &Inputs<'_>, rebind: &Rebind) -> String {
         commands.push(create_command(tool, &to.namespace.manifest()));
     }
     let occupants = rebind.holder.iter().chain(&to.replaced);
-    for pv in occupants.filter_map(|it| bound_volume(inputs.inventory, &it.pvc)) {
+    for pv in occupants.filter_map(|occupant| bound_volume(inputs.inventory, &occupant.pvc)) {
         commands.push(retain_command(tool, pv.meta.name()));
     }
     commands.extend(rebind.holder.iter().map(delete));

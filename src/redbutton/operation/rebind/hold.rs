@@ -48,7 +48,7 @@ fn app_path(app: &App) -> String {
 /// Reads an Application. One of an Argo CD in another cluster is not found.
 async fn read(session: &Session<'_>, app: &App) -> Result<Value, RequestError> {
     let found = session.get(&app_path(app)).await?;
-    let found = found.filter(|it| app.meta.uid.is_empty() || app.meta.uid == uid(it));
+    let found = found.filter(|live| app.meta.uid.is_empty() || app.meta.uid == uid(live));
     found.ok_or_else(|| RequestError::Rejected {
         code: 404,
         message: "it is not in this cluster".into(),
@@ -97,7 +97,7 @@ fn may_be_resumed(found: &Value, parent: &App) -> bool {
     let own = ObjectOptions::from_manifest(found);
     let has = |name: &str| {
         let mut inherited = parent.sync_options.iter();
-        own.option(name) == Some("true") || inherited.any(|it| **it == format!("{name}=true"))
+        own.option(name) == Some("true") || inherited.any(|option| **option == format!("{name}=true"))
     };
     applied.is_null()
         || !applied["spec"]["syncPolicy"]["automated"]["enabled"].is_null()
@@ -134,7 +134,7 @@ impl ManagingApp {
         while let Some(app) = next {
             let found = pause(session, app, trail).await?;
             commands.push(format!("`{}`", resume_command(app, &found)));
-            next = parents.next().filter(|it| may_be_resumed(&found, it));
+            next = parents.next().filter(|parent| may_be_resumed(&found, parent));
         }
         Ok(commands)
     }
@@ -209,7 +209,7 @@ impl ManagingApp {
 
 impl Destination {
     fn held_apps(&self) -> impl Iterator<Item = &ManagingApp> {
-        self.syncs.apps.iter().filter(|it| it.is_held())
+        self.syncs.apps.iter().filter(|managing| managing.is_held())
     }
 
     /// Pauses auto-sync, and asks the running syncs to end.
@@ -218,13 +218,13 @@ impl Destination {
         session: &Session<'_>,
         trail: &mut Trail,
     ) -> Result<(), Halt> {
-        for managing in self.syncs.apps.iter().filter(|it| it.threat.is_none()) {
+        for managing in self.syncs.apps.iter().filter(|managing| managing.threat.is_none()) {
             // a rebind that holds nothing needs no permission for Applications
             let Ok(found) = read(session, &managing.app).await else {
                 continue;
             };
             let threat = self.syncs.threat(&application(&found, AppVia::Kubernetes));
-            if threat.is_some_and(|it| it != Threat::ManualSync || uses_force(&found)) {
+            if threat.is_some_and(|threat| threat != Threat::ManualSync || uses_force(&found)) {
                 let name = managing.app.meta.name();
                 return Err(Halt::Changed(format!("the sync of Argo CD app {name}")));
             }
@@ -269,9 +269,9 @@ impl Destination {
             }
         }
         let apps = &self.syncs.apps;
-        let corrections = Vec::from_iter(apps.iter().filter_map(|it| it.correction(&self.pvc)));
+        let corrections = Vec::from_iter(apps.iter().filter_map(|managing| managing.correction(&self.pvc)));
         // with auto-sync on, the difference would start a sync
-        if !corrections.is_empty() && apps.iter().all(|it| it.generator().is_none()) {
+        if !corrections.is_empty() && apps.iter().all(|managing| managing.generator().is_none()) {
             self.clear_options(session).await?;
         }
         Ok((corrections, resumptions))
@@ -281,7 +281,7 @@ impl Destination {
     /// away would delete the PVC.
     async fn clear_options(&self, session: &Session<'_>) -> Result<(), Halt> {
         let path = path(Kind::Claim, &self.pvc);
-        let Some(pvc) = session.get(&path).await?.filter(|it| !is_deleted(it)) else {
+        let Some(pvc) = session.get(&path).await?.filter(|live| !is_deleted(live)) else {
             return Err(Halt::Changed(format!("PVC {}", self.pvc)));
         };
         let options = text(&pvc["metadata"]["annotations"][SYNC_OPTIONS]);

@@ -80,7 +80,7 @@ fn plain_pvc(key: &Key, volume: &Volume) -> Value {
 /// owners by which that would happen again.
 fn same_pvc(present: &Value, pv: &str) -> Value {
     let meta = &present["metadata"];
-    let is_binding = |name: &str| BINDING_PREFIXES.iter().any(|it| name.starts_with(it));
+    let is_binding = |name: &str| BINDING_PREFIXES.iter().any(|prefix| name.starts_with(prefix));
     let owners = if is_deleted(present) { None } else { meta["ownerReferences"]
         .as_array() };
     let mut spec = present["spec"].clone();

@@ -131,7 +131,7 @@ fn step(inputs: &Inputs<'_>, wanted: &[(ObjectRef, Option<Key>)]) -> Result<Step
         let next = rebind(inputs, pv, to.as_ref())?;
         if all
             .iter()
-            .any(|it| it.pv() == next.pv() || it.to.pvc == next.to.pvc)
+            .any(|rebind| rebind.pv() == next.pv() || rebind.to.pvc == next.to.pvc)
         {
             return Err(format!("PV {} or PVC {} is named twice", next.pv(), next.to.pvc).into());
         }
@@ -144,8 +144,8 @@ fn step(inputs: &Inputs<'_>, wanted: &[(ObjectRef, Option<Key>)]) -> Result<Step
     let meta = &first.volume.meta;
     let impact = all
         .iter()
-        .flat_map(|it| dialog::impact(inputs, it, all.len() == 1));
-    let syncs = all.iter().flat_map(|it| it.to.sync_impact());
+        .flat_map(|rebind| dialog::impact(inputs, rebind, all.len() == 1));
+    let syncs = all.iter().flat_map(|rebind| rebind.to.sync_impact());
     Ok(Step {
         way: match first.is_to_former_pvc() {
             true => "under its old name".into(),
@@ -182,7 +182,7 @@ fn rebind(inputs: &Inputs<'_>, object: &ObjectRef, to: Option<&Key>) -> Result<R
     let to = to.unwrap_or(former.ok_or_else(|| why_not_released(&volume))?);
     let holder = leaving.filter(|pvc| pvc.meta.key != *to);
     let holder = holder.map(|pvc| Occupant::of(inventory, pvc)).transpose()?;
-    if let Some(holder) = holder.as_ref().filter(|it| it.pvc.meta.deleting.is_some()) {
+    if let Some(holder) = holder.as_ref().filter(|holder| holder.pvc.meta.deleting.is_some()) {
         obstacle::check_pods(inventory, holder)?;
     }
     let to = Destination::plan(inputs, to, Some(&volume))?;

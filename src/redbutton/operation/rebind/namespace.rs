@@ -66,7 +66,7 @@ impl NamespacePlan {
         let mut others = inventory
             .namespaces
             .iter()
-            .filter(|it| it.meta.name() != name);
+            .filter(|other| other.meta.name() != name);
         let consequence = "its pods will run as another user than the one that owns the files";
         let ownership = match (former.get(UID_RANGE), ranges.get(UID_RANGE)) {
             (None, _) if is_original || inventory.identity.openshift.is_empty() => None,
@@ -75,7 +75,7 @@ impl NamespacePlan {
                 (Caution, format!("namespace {name} has the UID range {new}, not {old}: {consequence}. Set its openshift.io/sa.scc annotations in Git, or change the owner"))
             }),
             (Some(_), None) if state == NamespaceState::Exists => None,
-            (Some(old), _) => Some(match others.find(|it| it.meta.annotations.is(UID_RANGE, old)) {
+            (Some(old), _) => Some(match others.find(|other| other.meta.annotations.is(UID_RANGE, old)) {
                 Some(other) => (Caution, format!("namespace {} has the UID range {old} now, so {name} gets another: {consequence}", other.meta.name())),
                 None => {
                     ranges.clone_from(&former);

@@ -74,16 +74,16 @@ fn or_done(code: u16, result: Result<Value, RequestError>) -> Result<(), Request
 impl Procedure for Rebinds {
     fn tier(&self) -> Option<Tier> {
         let mut all = self.0.iter();
-        all.any(|it| it.to.replaces_pvc() || it.holder.is_some())
+        all.any(|rebind| rebind.to.replaces_pvc() || rebind.holder.is_some())
             .then_some(Tier::Destroy)
     }
 
     fn undo(&self) -> Option<&'static str> {
-        let displaces = |it: &Rebind| {
-            it.to
+        let displaces = |rebind: &Rebind| {
+            rebind.to
                 .replaced
                 .as_ref()
-                .is_some_and(|old| !["", it.pv()].contains(&old.pvc.volume.as_str()))
+                .is_some_and(|old| !["", rebind.pv()].contains(&old.pvc.volume.as_str()))
         };
         (!self.0.iter().any(displaces)).then_some(super::DEFINITION.spec.stakes.undo)
     }
@@ -92,10 +92,10 @@ impl Procedure for Rebinds {
         let occupants = self
             .0
             .iter()
-            .flat_map(|it| it.holder.iter().chain(&it.to.replaced));
+            .flat_map(|rebind| rebind.holder.iter().chain(&rebind.to.replaced));
         Some(caused::replacement(
             inputs,
-            &Vec::from_iter(occupants.map(|it| &it.pvc.meta.key)),
+            &Vec::from_iter(occupants.map(|occupant| &occupant.pvc.meta.key)),
         ))
     }
 
@@ -228,7 +228,7 @@ async fn execute(
         });
     }
     let rebinds = &present;
-    let holders = Vec::from_iter(rebinds.iter().flat_map(|it| &it.holder));
+    let holders = Vec::from_iter(rebinds.iter().flat_map(|rebind| &rebind.holder));
     remove(session, &holders, trail).await?;
     let mut all = Vec::new();
     for rebind in rebinds {
@@ -244,7 +244,7 @@ async fn execute(
         }
         all.push(live);
     }
-    let replaced = Vec::from_iter(all.iter().flat_map(|it| it.replaced));
+    let replaced = Vec::from_iter(all.iter().flat_map(|live| live.replaced));
     remove(session, &replaced, trail).await?;
     for occupant in replaced {
         occupant.wait_until_gone(session).await?;
@@ -326,7 +326,7 @@ impl Live<'_> {
         let to = &self.rebind.to;
         let mut pvc = manifest::new_pvc(self.rebind, &self.pv, self.pvc.as_ref());
         // Otherwise it may not be in Git, and would be pruned.
-        let stays_tracked = self.pvc.as_ref().is_some_and(|it| !is_deleted(it))
+        let stays_tracked = self.pvc.as_ref().is_some_and(|pvc| !is_deleted(pvc))
             && !to.has_data_volume
             && !to.syncs.gives_up_pvc;
         if !stays_tracked {
@@ -339,7 +339,7 @@ impl Live<'_> {
     /// Creates the PVC, and waits until it has the volume.
     async fn bind(&self, session: &Session<'_>, trail: &mut Trail) -> Result<String, Halt> {
         let (rebind, title) = (self.rebind, format!("PVC {}", self.rebind.to.pvc));
-        if self.replaced.is_some_and(|it| it.pvc.volume == rebind.pv())
+        if self.replaced.is_some_and(|replaced| replaced.pvc.volume == rebind.pv())
             && rebind.to.has_data_volume
             && rebind.saved.is_none()
         {
@@ -469,11 +469,11 @@ impl Rebind {
             let shown = to
                 .replaced
                 .as_ref()
-                .filter(|it| it.pvc.meta.uid == uid(pvc));
+                .filter(|replaced| replaced.pvc.meta.uid == uid(pvc));
             replaced = Some(shown.ok_or_else(|| Halt::Changed(format!("PVC {key}")))?);
             displaced = bound_pv(session, pvc)
                 .await?
-                .filter(|it| name(it) != self.pv());
+                .filter(|bound| name(bound) != self.pv());
         }
         for occupant in self.holder.iter().chain(replaced) {
             occupant.expected_pods(session).await?;

@@ -63,9 +63,9 @@ impl Occupant {
     /// Whether a pod was shown, has the controller of one that was, or was restored with the PVC.
     fn is_expected(&self, pod: &Value) -> bool {
         let owners = items(&pod["metadata"]["ownerReferences"]);
-        let mut controllers = self.pods.iter().filter_map(|it| it.meta.controller());
+        let mut controllers = self.pods.iter().filter_map(|pod| pod.meta.controller());
         let restore = pod["metadata"]["labels"][RESTORE_LABEL].as_str();
-        self.pods.iter().any(|it| it.meta.uid == uid(pod))
+        self.pods.iter().any(|shown| shown.meta.uid == uid(pod))
             || controllers.any(|shown| owners.iter().any(|owner| owner["uid"] == *shown.uid))
             || restore.is_some_and(|restore| self.pvc.meta.labels.is(RESTORE_LABEL, restore))
     }

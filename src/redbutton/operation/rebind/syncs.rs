@@ -57,7 +57,7 @@ struct Subject {
 
 /// Whether an Application has an operation that writes: filed, running, or waiting to retry.
 pub(super) fn is_syncing(app: &App) -> bool {
-    let is_dry_run = app.operation.as_ref().is_some_and(|it| it.dry_run);
+    let is_dry_run = app.operation.as_ref().is_some_and(|sync| sync.dry_run);
     app.operation_filed && !is_dry_run
 }
 
@@ -69,11 +69,11 @@ impl Subject {
 
     fn listed_in<'a>(&self, app: &'a App) -> Option<&'a AppResource> {
         let mut resources = app.resources.iter();
-        resources.find(|it| it.reference() == self.object)
+        resources.find(|resource| resource.reference() == self.object)
     }
 
     fn goes_with(&self, app: &App) -> bool {
-        let cascades = cascades(app.meta.finalizers.iter().map(|it| &**it));
+        let cascades = cascades(app.meta.finalizers.iter().map(|finalizer| &**finalizer));
         let policy = SyncPolicy::for_app(app, Step::Deletion { cascades });
         app.meta.deleting.is_some()
             && self.listed_in(app).is_some()
@@ -103,21 +103,21 @@ impl Subject {
         if object.kind != Kind::Claim.as_str() {
             return None;
         }
-        let is_terminating = self.live.as_ref().is_some_and(|it| it.deleting.is_some());
+        let is_terminating = self.live.as_ref().is_some_and(|meta| meta.deleting.is_some());
         if differs && (is_syncing(app) || is_terminating || self.failed_to_delete(app)) {
             return Some(Threat::MayRecreate(object));
         }
-        let is_manual = app.operation.as_ref().is_none_or(|it| !it.automated);
+        let is_manual = app.operation.as_ref().is_none_or(|sync| !sync.automated);
         (is_syncing(app) && is_manual).then_some(Threat::ManualSync)
     }
 
     /// Whether the last sync failed at its deletion, as when the guard refuses that.
     fn failed_to_delete(&self, app: &App) -> bool {
-        let mut results = app.operation.iter().flat_map(|it| &it.results);
-        results.any(|it| {
-            ObjectRef::new(&it.kind, &it.namespace, &it.name) == self.object
-                && it.status == "SyncFailed"
-                && it.message.contains("delet")
+        let mut results = app.operation.iter().flat_map(|sync| &sync.results);
+        results.any(|result| {
+            ObjectRef::new(&result.kind, &result.namespace, &result.name) == self.object
+                && result.status == "SyncFailed"
+                && result.message.contains("delet")
         })
     }
 }
@@ -139,11 +139,11 @@ let owner = meta.owners.first()?;
         true => Some(Kind::DataVolume.at(&to.pvc)),
         false => present.and_then(owner_of),
     };
-    let owners = std::iter::successors(first, |it| owner_of(inventory.object(it)?.meta()));
+    let owners = std::iter::successors(first, |child| owner_of(inventory.object(child)?.meta()));
     let namespace = ObjectRef::new(Kind::Namespace.as_str(), "", &to.pvc.namespace);
     for object in owners.take(MAX_DEPTH).chain([namespace]) {
-        let live = inventory.object(&object).map(|it| it.meta().clone());
-        if live.as_ref().is_some_and(|it| it.deleting.is_none()) {
+        let live = inventory.object(&object).map(|live| live.meta().clone());
+        if live.as_ref().is_some_and(|meta| meta.deleting.is_none()) {
             all.push(Subject {
                 object,
                 live,
@@ -158,9 +158,9 @@ fn parents(inventory: &Inventory, app: &Arc<App>) -> Vec<Arc<App>> {
     let mut chain = vec![app.clone()];
     while chain.len() <= MAX_DEPTH && let Some(child) = chain.last() {
         let managing = inventory.apps_managing(Kind::App.as_str(), &child.meta);
-        let is_new = |it: &Arc<App>| chain.iter().all(|old| old.meta.key != it.meta.key);
+        let is_new = |candidate: &Arc<App>| chain.iter().all(|old| old.meta.key != candidate.meta.key);
         let mut managing = managing.into_iter();
-        match managing.find(|it| it.auto_sync.is_some() && is_new(it)) {
+        match managing.find(|candidate| candidate.auto_sync.is_some() && is_new(candidate)) {
             Some(parent) => chain.push(parent.clone()),
             None => break,
         }
@@ -171,8 +171,8 @@ fn parents(inventory: &Inventory, app: &Arc<App>) -> Vec<Arc<App>> {
 /// The ApplicationSet that writes the spec of an Application.
 fn generator(app: &App) -> Option<&Text> {
     let mut owners = app.meta.owners.iter();
-    let set = owners.find(|it| it.kind.starts_with("ApplicationSet"));
-    set.map(|it| &it.name)
+    let set = owners.find(|owner| owner.kind.starts_with("ApplicationSet"));
+    set.map(|set| &set.name)
 }
 
 impl Syncs {
@@ -186,7 +186,7 @@ impl Syncs {
         for app in inventory.apps.iter() {
             // the same names may be in use in another cluster
             let is_here = app.deploys_beside_itself() || tracking == Some(app.meta.name().as_str());
-            if !is_here || syncs.subjects.iter().all(|it| it.listed_in(app).is_none()) {
+            if !is_here || syncs.subjects.iter().all(|subject| subject.listed_in(app).is_none()) {
                 continue;
             }
             let managing = ManagingApp {
@@ -196,22 +196,22 @@ impl Syncs {
             };
             managing.check_can_be_paused()?;
             syncs.gives_up_pvc |=
-                pvc.goes_with(app) || pvc.listed_in(app).is_some_and(|it| it.prune);
+                pvc.goes_with(app) || pvc.listed_in(app).is_some_and(|resource| resource.prune);
             syncs.apps.push(managing);
         }
         Ok(syncs)
     }
 
     pub(super) fn threat(&self, app: &App) -> Option<Threat> {
-        self.subjects.iter().filter_map(|it| it.threat(app)).min()
+        self.subjects.iter().filter_map(|subject| subject.threat(app)).min()
     }
 
     pub(super) fn impact(&self) -> Vec<ImpactLine> {
         let mut texts = Vec::new();
         for managing in &self.apps {
             texts.extend(managing.impact());
-            let mut staying = self.subjects.iter().filter(|it| !it.is_created);
-            if let Some(subject) = staying.find(|it| it.goes_with(&managing.app)) {
+            let mut staying = self.subjects.iter().filter(|subject| !subject.is_created);
+            if let Some(subject) = staying.find(|subject| subject.goes_with(&managing.app)) {
                 texts.push(format!(
                     "Argo CD app {} is being deleted, and takes {} with it: the volume stays kept, so rebind it again after that",
                     managing.app.meta.name(),

@@ -55,9 +55,9 @@ impl Tracking {
             let path = format!("{}/argocd-cm", core(home, "configmaps"));
             if let Ok(Some(settings)) = session.get(&path).await {
                 let own = settings["data"][LABEL_SETTING].as_str();
-                names.extend(own.filter(|it| !it.is_empty()).map(String::from));
+                names.extend(own.filter(|label| !label.is_empty()).map(String::from));
             } else {
-                let naming = present.iter().filter(|(_, it)| self.apps.contains(it));
+                let naming = present.iter().filter(|(_, value)| self.apps.contains(value));
                 names.extend(naming.map(|(name, _)| name.clone()));
             }
         }

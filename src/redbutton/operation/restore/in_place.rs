@@ -56,7 +56,7 @@ impl Request<'_> {
         if inventory
             .classes
             .find("", class)
-            .is_some_and(|it| it.binding != "WaitForFirstConsumer")
+            .is_some_and(|class| class.binding != "WaitForFirstConsumer")
         {
             return None;
         }

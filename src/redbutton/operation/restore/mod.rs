@@ -227,7 +227,7 @@ impl Request<'_> {
                     .copies
                     .of_pvc(pvc)
                     .into_iter()
-                    .filter(|it| copies::taken(it) < pv.meta.created.time())
+                    .filter(|copy| copies::taken(copy) < pv.meta.created.time())
                     .find(is_of_deleted)?;
                 format!(
                     "it is a copy of the present volume ({}). For the data from before that, choose {} {}",

@@ -134,7 +134,7 @@ fn obstacle(migration: &Migration, vmi: Option<&Vmi>) -> Option<String> {
 }
 
 fn impact(migration: &Migration, vmi: Option<&Vmi>) -> Vec<ImpactLine> {
-    let node = vmi.map(|vmi| vmi.node.as_str()).filter(|it| !it.is_empty());
+    let node = vmi.map(|vmi| vmi.node.as_str()).filter(|node| !node.is_empty());
     let text = format!(
         "migration {} is aborted, and the guest stays on {}, unless the migration completes first",
         migration.meta.name(),

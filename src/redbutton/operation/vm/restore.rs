@@ -246,12 +246,12 @@ impl<'a> Contents<'a> {
         let content = contents.and_then(|(all, name)| all.find(snapshot.meta.namespace(), name));
         let backups = content
             .into_iter()
-            .flat_map(|it| it.list("spec.volumeBackups"));
-        let mut saved = backups.filter_map(|it| it["volumeName"].as_str());
+            .flat_map(|content| content.list("spec.volumeBackups"));
+        let mut saved = backups.filter_map(|backup| backup["volumeName"].as_str());
         Ok(Self {
             snapshot,
             state_volume: saved.find(|name| name.starts_with(STATE)),
-            names: DiskNames::choose(inventory, vm, content.map(|it| &**it))?,
+            names: DiskNames::choose(inventory, vm, content.map(|content| &**content))?,
             included: texts(&volumes["includedVolumes"]),
             excluded: texts(&volumes["excludedVolumes"]),
             spec: content.and_then(|content| content.at("spec.source.virtualMachine.spec")),
@@ -263,7 +263,7 @@ impl<'a> Contents<'a> {
         let volumes = self
             .spec
             .and_then(|spec| spec["template"]["spec"]["volumes"].as_array());
-        let is_excluded = |volume: &&Value| self.excluded.iter().any(|it| volume["name"] == *it);
+        let is_excluded = |volume: &&Value| self.excluded.iter().any(|excluded| volume["name"] == *excluded);
         volumes.into_iter().flatten().filter(is_excluded)
     }
 
@@ -282,14 +282,14 @@ impl<'a> Contents<'a> {
             .spec
             .and_then(|spec| spec["dataVolumeTemplates"].as_array());
         let mut templates = templates.into_iter().flatten();
-        self.still_uses(name) && templates.any(|it| it["metadata"]["name"] == name)
+        self.still_uses(name) && templates.any(|template| template["metadata"]["name"] == name)
     }
 
     /// The objects that KubeVirt deletes. Where that is not known, they count as deleted.
     fn deleted_from(&self, inventory: &Inventory, vm: &Vm) -> Vec<ObjectRef> {
         let Key { namespace, name } = &vm.meta.key;
-        let templates = vm.data_volumes.iter().filter(|it| !self.keeps_template(it));
-        let data_volumes = templates.map(|it| Kind::DataVolume.at(&Key::new(namespace, it)));
+        let templates = vm.data_volumes.iter().filter(|template| !self.keeps_template(template));
+        let data_volumes = templates.map(|template| Kind::DataVolume.at(&Key::new(namespace, template)));
         let mut volumes = self.included.iter().chain(&self.excluded);
         let has_state = volumes.any(|volume| volume.starts_with(STATE));
         let pvcs = inventory.claims.in_namespace(namespace);
@@ -325,7 +325,7 @@ impl<'a> Contents<'a> {
             );
             if let Some(pv) = present
                 .as_ref()
-                .map(|it| &it.volume)
+                .map(|pvc| &pvc.volume)
                 .filter(|pv| !pv.is_empty())
             {
                 let text = format!(

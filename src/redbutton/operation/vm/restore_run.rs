@@ -98,7 +98,7 @@ impl Restore {
                 .spec
                 .disks
                 .iter()
-                .any(|it| it.source.claim() == Some(&key.name));
+                .any(|used| used.source.claim() == Some(&key.name));
             if !is_used && !text(&disk["volumeName"]).starts_with(STATE) {
                 return failed(format!(
                     "But VM {} does not use the restored PVC {}",
@@ -146,10 +146,10 @@ fn restored(restore: &Value) -> Vec<(&str, &str)> {
         .as_array()
         .into_iter()
         .flatten();
-    all.filter_map(|it| {
-        it["volumeName"]
+    all.filter_map(|restored| {
+        restored["volumeName"]
             .as_str()
-            .zip(it["persistentVolumeClaim"].as_str())
+            .zip(restored["persistentVolumeClaim"].as_str())
     })
     .collect()
 }

@@ -61,7 +61,7 @@ if cx.inventory.apps_managing(kind, meta).is_empty() {
             .push(managed_by(app.meta.name(), ImpactLevel::Caution, reaction));
     }
     let is_drift = !keeps_run_strategy(plan.operation, cx, kind, meta);
-    let is_unbound = |it: &Predicted| it.object == object && it.result == Prediction::Unbound;
+    let is_unbound = |predicted: &Predicted| predicted.object == object && predicted.result == Prediction::Unbound;
     let drift = if plan.predictions().iter().any(is_unbound) {
         Drift::DELETED
     } else if is_drift {

@@ -117,7 +117,7 @@ pub(super) fn will_be_kept(plan: &mut OperationPlan, inventory: &Inventory, pv: 
 /// Notes whether keeping would spare a PVC the override.
 pub(super) fn offer_for(plan: &mut OperationPlan, inventory: &Inventory, pvc: &Claim) {
     let is_unsaved =
-        |it: &DeletedPvc| it.pvc == pvc.meta.key && it.is_unsaved() && !it.by.ignores_keeping();
+        |deleted: &DeletedPvc| deleted.pvc == pvc.meta.key && deleted.is_unsaved() && !deleted.by.ignores_keeping();
     let is_unsaved = plan.deleted_pvcs().any(is_unsaved);
     let pv = inventory.volumes.find("", &pvc.volume);
     if is_being_deleted(inventory, pvc) {
@@ -390,8 +390,8 @@ pub(super) fn name_spared(plan: &mut OperationPlan, may_take_retain: bool) {
             "because the guard refuses that without Retain",
         ),
     ] {
-        let spared = plan.spared_pvcs().filter(|it| it.exposure == exposure);
-        let keys: Vec<String> = spared.map(|it| it.pvc.to_string()).collect();
+        let spared = plan.spared_pvcs().filter(|spared| spared.exposure == exposure);
+        let keys: Vec<String> = spared.map(|spared| spared.pvc.to_string()).collect();
         if !keys.is_empty() {
             let text = format!(
                 "its effect cannot be computed. It may delete {}, whose data stays {fate}: {}",

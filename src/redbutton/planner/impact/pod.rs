@@ -36,7 +36,7 @@ pub(in crate::redbutton) fn of_pod(plan: &mut OperationPlan, cx: &ImpactContext<
         forecast
     });
     let results = stopping::of_pod(plan, cx, pod, forecast);
-    let is_replaced = results.iter().any(|it| it.result.expects_new_pod());
+    let is_replaced = results.iter().any(|predicted| predicted.result.expects_new_pod());
     for Predicted { object, result } in results {
         plan.predict(object, result);
     }

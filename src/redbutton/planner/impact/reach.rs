@@ -192,8 +192,8 @@ fn of_joint_deletion(plan: &mut OperationPlan, cx: &ImpactContext<'_>, objects: 
     let is_lost = |key: &Key| deletion.includes_snapshot(key);
     let saved = plan.deleted_pvcs();
     let saved =
-        saved.filter(|it| it.data == DataAtRisk::Lost && it.backup.status == BackupStatus::Proven);
-    for pvc in saved.filter_map(|it| cx.inventory.claims.get(&it.pvc)) {
+        saved.filter(|deleted| deleted.data == DataAtRisk::Lost && deleted.backup.status == BackupStatus::Proven);
+    for pvc in saved.filter_map(|deleted| cx.inventory.claims.get(&deleted.pvc)) {
         let backup = cx.backups.check_after(pvc, &is_lost);
         if backup.status != BackupStatus::Proven {
             joint.require_override(DataAtRisk::Lost);
@@ -405,7 +405,7 @@ fn of_app_trees<'a>(plan: &mut OperationPlan, cx: &ImpactContext<'a>, mut apps: 
         }
         reached.push(app);
         let defining = app.resources.iter();
-        for resource in defining.filter(|it| matches!(&*it.kind, "Application" | APP_SET)) {
+        for resource in defining.filter(|resource| matches!(&*resource.kind, "Application" | APP_SET)) {
             let all = cx.inventory.apps.iter().map(|child| &**child);
             apps.extend(all.filter(|child| match &*resource.kind {
                 APP_SET => app_set_of(child).is_some_and(|set| set.key.name == resource.name),
@@ -438,7 +438,7 @@ fn of_app_sets(plan: &mut OperationPlan, cx: &ImpactContext<'_>, names: &[String
 fn of_push(plan: &mut OperationPlan, cx: &ImpactContext<'_>) {
     let may_move = |source: &AppSource| {
         let revision = &source.revision;
-        let is_commit = revision.len() >= 40 && revision.bytes().all(|it| it.is_ascii_hexdigit());
+        let is_commit = revision.len() >= 40 && revision.bytes().all(|byte| byte.is_ascii_hexdigit());
         source.chart.is_empty() && !is_commit
     };
     of_any_app(plan, cx, |app| {

@@ -62,7 +62,7 @@ impl<'a> Release<'a> {
         let known = kinds.flat_map(|kind| inventory.objects_of_kind(kind.as_str()));
         let others = inventory
             .custom_objects()
-            .filter(|it| Kind::parse(&it.kind).is_none());
+            .filter(|object| Kind::parse(&object.kind).is_none());
         let all = known
             .filter_map(|object| inventory.object(&object))
             .chain(others.cloned().map(Object::Custom));

@@ -149,10 +149,10 @@ if self.selects_again() { kinds.extend(self.targets.iter().map(|target| target.o
         }
         basis.has_sealing_keys = deletes_more || self.may_stop_pods();
         let listed = |kind: &Text| basis.lists.iter().any(|(listed, _)| listed == kind);
-        let targets = self.targets.iter().filter(|it| it.is_identified());
+        let targets = self.targets.iter().filter(|target| target.is_identified());
         let single = targets
-            .map(|it| it.object.clone())
-            .filter(|it| it.kind != Kind::App.as_str() && !listed(&it.kind));
+            .map(|target| target.object.clone())
+            .filter(|object| object.kind != Kind::App.as_str() && !listed(&object.kind));
         basis.objects = single.collect();
         basis.required.clone_from(&self.premises.required);
         basis
@@ -181,9 +181,9 @@ if self.selects_again() { kinds.extend(self.targets.iter().map(|target| target.o
         let own: BTreeSet<&str> = self
             .targets
             .iter()
-            .map(|it| it.object.key.namespace.as_str())
+            .map(|target| target.object.key.namespace.as_str())
             .collect();
-        let is_wide = self.targets.iter().any(|it| reaches_further(&it.object))
+        let is_wide = self.targets.iter().any(|target| reaches_further(&target.object))
             || self.premises.has_all_namespaces;
         if is_wide || own.len() > MAX_NAMESPACES {
             [""].into()
@@ -206,7 +206,7 @@ fn lists(inventory: &Inventory, name: &str, namespace: &str) -> Vec<(Text, Text)
         }
         Some(Freshness::Partial(allowed, _)) => allowed
             .iter()
-            .filter(|it| namespace.is_empty() || *it == namespace)
+            .filter(|allowed| namespace.is_empty() || *allowed == namespace)
             .cloned()
             .collect(),
         None if !inventory.is_listed(name) && inventory.objects_of_kind(name).is_empty() => {
@@ -214,5 +214,5 @@ fn lists(inventory: &Inventory, name: &str, namespace: &str) -> Vec<(Text, Text)
         }
         _ => vec![namespace.into()],
     };
-    namespaces.into_iter().map(|it| (name.into(), it)).collect()
+    namespaces.into_iter().map(|namespace| (name.into(), namespace)).collect()
 }

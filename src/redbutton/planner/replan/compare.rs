@@ -18,24 +18,24 @@ impl Work {
             return Vec::new();
         };
         let mut differences = DataEffect::of(shown).growth(&DataEffect::of(now));
-        let worse = now.predictions().iter().filter(|it| {
-            it.result.tier() >= Tier::Destroy
-                && !shown.predictions().iter().any(|old| old.is_like(it))
+        let worse = now.predictions().iter().filter(|predicted| {
+            predicted.result.tier() >= Tier::Destroy
+                && !shown.predictions().iter().any(|old| old.is_like(predicted))
         });
-        differences.extend(worse.map(|it| it.line().text));
+        differences.extend(worse.map(|predicted| predicted.line().text));
         let unread = now.premises.unread.difference(&shown.premises.unread);
         differences
             .extend(unread.map(|kind| format!("{} can no longer be read", kind.plural_group())));
         let added = now
             .targets
             .iter()
-            .filter(|it| shown.targets.iter().all(|old| old.object != it.object));
-        differences.extend(added.map(|it| format!("it now also affects {}", it.title)));
+            .filter(|target| shown.targets.iter().all(|old| old.object != target.object));
+        differences.extend(added.map(|target| format!("it now also affects {}", target.title)));
         if matches!(self, Self::Operation(_)) {
             differences.extend(
                 shown
                     .edited_targets(now)
-                    .map(|it| format!("{} was edited", it.short())),
+                    .map(|object| format!("{} was edited", object.short())),
             );
         }
         if !shown.fails_check() {
@@ -45,8 +45,8 @@ impl Work {
         if differences.is_empty() && losses(now).count() > losses(shown).count() {
             differences.extend(
                 losses(now)
-                    .filter(|it| !shown.impact.contains(it))
-                    .map(|it| it.text.clone()),
+                    .filter(|line| !shown.impact.contains(line))
+                    .map(|line| line.text.clone()),
             );
         }
         if differences.is_empty()
@@ -88,7 +88,7 @@ impl Work {
 fn losses(plan: &OperationPlan) -> impl Iterator<Item = &ImpactLine> {
     plan.impact
         .iter()
-        .filter(|it| it.weight == ImpactLevel::Loss)
+        .filter(|line| line.weight == ImpactLevel::Loss)
 }
 
 impl OperationPlan {
@@ -117,7 +117,7 @@ impl OperationPlan {
         for target in &mut self.targets {
             let mut all = current.targets.iter();
             if let Some(now) =
-                all.find(|it| it.object == target.object && it.version != target.version)
+                all.find(|other| other.object == target.object && other.version != target.version)
             {
                 target.version.clone_from(&now.version);
                 is_renewed = true;

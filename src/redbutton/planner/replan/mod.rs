@@ -145,7 +145,7 @@ impl OperationPlan {
             target.is_identified()
                 && inventory
                     .object(&target.object)
-                    .is_some_and(|it| it.meta().uid != *target.uid)
+                    .is_some_and(|live| live.meta().uid != *target.uid)
         };
         self.targets
             .iter()
@@ -171,7 +171,7 @@ impl OperationPlan {
                 .premises
                 .objects
                 .iter()
-                .find(|it| it.reference() == *object)
+                .find(|premise| premise.reference() == *object)
             {
                 // its preflight and its executor read it from Argo CD
                 Some(app) if self.operation.deploys() => app.clone(),

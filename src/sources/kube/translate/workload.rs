@@ -229,17 +229,17 @@ impl Translator {
 
 /// The controller rounds a percentage down, but stops one pod if it may not add any.
 fn max_unavailable(strategy: Option<&wire::DeploymentStrategy>, replicas: i32) -> i32 {
-    let rolling = strategy.and_then(|it| it.rolling_update.as_ref());
-    let unavailable = rolling.and_then(|it| it.max_unavailable.as_ref());
-    let unavailable = unavailable.map_or_else(|| "25%".into(), |it| it.as_text());
+    let rolling = strategy.and_then(|strategy| strategy.rolling_update.as_ref());
+    let unavailable = rolling.and_then(|rolling| rolling.max_unavailable.as_ref());
+    let unavailable = unavailable.map_or_else(|| "25%".into(), |value| value.as_text());
     let pods = match unavailable.strip_suffix('%') {
         Some(percent) => replicas.saturating_mul(percent.parse().unwrap_or(100)) / 100,
         None => unavailable.parse().unwrap_or(replicas),
     };
-    let surge = rolling.and_then(|it| it.max_surge.as_ref());
+    let surge = rolling.and_then(|rolling| rolling.max_surge.as_ref());
     pods.max(
         surge
-            .is_some_and(|it| matches!(&*it.as_text(), "0" | "0%"))
+            .is_some_and(|surge| matches!(&*surge.as_text(), "0" | "0%"))
             .into(),
     )
 }

@@ -298,7 +298,7 @@ pub(crate) fn run(app: &mut App, cleared: ClearedCommand) {
         return;
     };
     let mut launch = app.interactive.launches.pop();
-    if let Some((subject, inspection)) = launch.as_mut().and_then(|it| it.inspection.take()) {
+    if let Some((subject, inspection)) = launch.as_mut().and_then(|launch| launch.inspection.take()) {
         app.notify(format!("checking inside {} …", inspection.container));
         let run = Box::new(InspectionRun {
             cleared,
@@ -311,7 +311,7 @@ pub(crate) fn run(app: &mut App, cleared: ClearedCommand) {
             .push(Job::Interactive(InteractiveRequest::Inspect(run)));
         return;
     }
-    if let Some(started) = launch.as_mut().and_then(|it| it.playbook.take()) {
+    if let Some(started) = launch.as_mut().and_then(|launch| launch.playbook.take()) {
         playbook::on_started(app, id, *started);
     }
     app.notes.begin_command(id, &cleared);

@@ -44,7 +44,7 @@ fn content(app: &App, dialog: &ConfirmDialog) -> Content {
         head: topic.heading(),
         lines: statements
             .iter()
-            .map(|it| line(app, dialog, topic, it))
+            .map(|statement| line(app, dialog, topic, statement))
             .collect(),
     };
     let fix = match dialog.opener {
@@ -124,7 +124,7 @@ fn line(app: &App, dialog: &ConfirmDialog, topic: Topic, statement: &Statement) 
         Topic::Scope => (text.clone(), theme.dim()),
         _ => (app.localize(text), style),
     };
-    (statement.symbol().map(|it| (it, symbol_style)), text, style)
+    (statement.symbol().map(|symbol| (symbol, symbol_style)), text, style)
 }
 
 fn command_style(app: &App, dialog: &ConfirmDialog) -> Style {

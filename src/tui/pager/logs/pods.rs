@@ -246,7 +246,7 @@ impl PodLogs {
         let asks_server = self.target.pod().is_some() && self.container.is_some();
         let has_log = move |name: &Text| {
             let status = pod.status_of(name);
-            let has_restarted = status.is_some_and(|it| it.restarts > 0 || it.last.is_some());
+            let has_restarted = status.is_some_and(|status| status.restarts > 0 || status.last.is_some());
             !self.mode.previous || asks_server || has_restarted
         };
         pod.spec

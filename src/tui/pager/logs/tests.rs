@@ -300,7 +300,7 @@ fn restarts_and_replacements_are_followed_and_marked() {
     assert!(
         app.outbox
             .iter()
-            .any(|it| matches!(it, Job::StopLog(id) if *id == restarted.id))
+            .any(|job| matches!(job, Job::StopLog(id) if *id == restarted.id))
     );
     let expected = "\
 [x2v4k/app] a

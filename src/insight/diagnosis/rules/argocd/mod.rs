@@ -373,7 +373,7 @@ fn terminating_pvcs(cx: &mut Context<'_>, app: &App) -> bool {
     for resource in app
         .resources
         .iter()
-        .filter(|it| it.kind == Kind::Claim.as_str() && app.deploys_beside_itself())
+        .filter(|resource| resource.kind == Kind::Claim.as_str() && app.deploys_beside_itself())
     {
         let pvc = inventory.claims.find(&resource.namespace, &resource.name);
         if pvc.is_some_and(|pvc| is_still_wanted(inventory, pvc)) {

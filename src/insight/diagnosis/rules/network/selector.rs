@@ -171,17 +171,17 @@ pub(crate) fn selects_others(
     confidence: f64,
 ) -> bool {
     let index = cx.index(service.meta.namespace());
-    let selected = || index.workloads(&service.selector).filter(|it| it.ready > 0);
+    let selected = || index.workloads(&service.selector).filter(|workload| workload.ready > 0);
     let is_selected = |workload: &Workload| workload.template_labels.contains(&service.selector);
-    let named = index.all_workloads().iter().find(|it| {
-        it.meta.key == service.meta.key
-            && (is_selected(it)
-                || it.ready > 0 && index.services(&it.template_labels).next().is_none())
+    let named = index.all_workloads().iter().find(|workload| {
+        workload.meta.key == service.meta.key
+            && (is_selected(workload)
+                || workload.ready > 0 && index.services(&workload.template_labels).next().is_none())
     });
-    let Some(own) = named.or_else(|| selected().max_by_key(|it| serves(it, service))) else {
+    let Some(own) = named.or_else(|| selected().max_by_key(|workload| serves(workload, service))) else {
         return false;
     };
-    let Some(other) = selected().find(|it| it.meta.key != own.meta.key) else {
+    let Some(other) = selected().find(|workload| workload.meta.key != own.meta.key) else {
         return false;
     };
     let program = |workload: &Workload| {

@@ -71,7 +71,7 @@ fn is_callers_fault(cx: &mut Context<'_>, server: &Pod, error: &Repeated) -> boo
 if client.meta.labels == server.meta.labels { return None; }
         let entry = digest
             .errors()
-            .rfind(|it| Wording::of(&it.text).has(Sense::Rejection))?;
+            .rfind(|entry| Wording::of(&entry.text).has(Sense::Rejection))?;
         let line = Signal::entry("log:app", key, entry, None);
         call::leads_to(cx, client, &line, server).then_some(client.meta.name())
     });

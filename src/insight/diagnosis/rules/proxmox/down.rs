@@ -137,7 +137,7 @@ pub(super) fn failed_start(cx: &mut Context<'_>, guest: &Guest, start: &PveTask)
     }
     let volumes = guest.volumes().into_iter();
     let on_host = volumes.filter(|volume| volume.storage().is_none());
-    let on_host: Vec<String> = on_host.map(|it| format!("{} {}", it.key, it.id)).collect();
+    let on_host: Vec<String> = on_host.map(|volume| format!("{} {}", volume.key, volume.id)).collect();
     let on_host = on_host.join(", ");
     match guest.kind {
         GuestKind::Lxc => facts.push(("container_id", &id)),

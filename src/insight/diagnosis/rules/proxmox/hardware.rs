@@ -23,7 +23,7 @@ pub(super) fn examine(cx: &mut Context<'_>, state: &PveState, node: &PveNode) ->
         check(cx, component);
     }
     for fault in HostFault::HARDWARE {
-        let faulty = all.iter().filter(|it| it.fault == fault && it.is_faulty());
+        let faulty = all.iter().filter(|component| component.fault == fault && component.is_faulty());
         report(cx, &host, &faulty.collect::<Vec<_>>());
     }
     all.iter().any(Component::is_faulty)
@@ -71,7 +71,7 @@ pub(super) fn report(cx: &mut Context<'_>, host: &ObjectRef, faulty: &[&Componen
     let Some(worst) = faulty.iter().max_by_key(|component| component.level) else {
         return;
     };
-    let quote = |it: &Component| field(host, &it.title(), format!("{}: {}", it.name, it.state));
+    let quote = |component: &Component| field(host, &component.title(), format!("{}: {}", component.name, component.state));
     let evidence = faulty.iter().map(|component| quote(component)).collect();
     let facts = [
         ("node", &*host.key.name),

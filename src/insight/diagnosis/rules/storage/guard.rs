@@ -83,7 +83,7 @@ pub(crate) fn examine_subject(cx: &mut Context<'_>, subject: &Object) -> bool {
 /// A StatefulSet that is scaled up again creates no pod while the former one still owns the PVC.
 fn blocks_pod(set: &Workload, pvc: &Claim) -> bool {
     let ordinal = set.number_of_claim(pvc.meta.name());
-    ordinal.is_some_and(|it| it < set.desired) && is_of_pod(pvc)
+    ordinal.is_some_and(|ordinal| ordinal < set.desired) && is_of_pod(pvc)
 }
 
 fn is_of_pod(pvc: &Claim) -> bool {
@@ -116,7 +116,7 @@ fn report(cx: &mut Context<'_>, wait: &Wait<'_>) {
     let mut policies: Vec<Evidence> = pvs.map(|pv| reclaim_policy(pv)).collect();
     let values = policies
         .pop()
-        .and_then(|it| Comparison::differs(it, other_policy));
+        .and_then(|policy| Comparison::differs(policy, other_policy));
     let evidence = [attempts(wait.deleter, named), policies].concat();
 
     let noun = if keys.len() == 1 { "PVC" } else { "PVCs" };
@@ -174,7 +174,7 @@ fn attempts(deleter: Deleter<'_>, pvcs: &[&Claim]) -> Vec<Evidence> {
             let refused = sync
                 .results
                 .iter()
-                .find(|it| refusal_in(&it.message).is_some());
+                .find(|result| refusal_in(&result.message).is_some());
             let signal = match refused {
                 Some(result) => sync::result_of(&app.reference(), result),
                 None => sync::message(&app.reference(), sync),
@@ -185,7 +185,7 @@ fn attempts(deleter: Deleter<'_>, pvcs: &[&Claim]) -> Vec<Evidence> {
         Deleter::Cascade(app) => (app.reference(), &app.meta),
         Deleter::Namespace(namespace) => (namespace.reference(), &namespace.meta),
     };
-    let refusal = refused_condition(deleter).map(|it| conditions::signal(&object, it).evidence());
+    let refusal = refused_condition(deleter).map(|condition| conditions::signal(&object, condition).evidence());
     let since = meta.deleting.time();
     let deleted = since.map(|at| field(&object, "metadata.deletionTimestamp", at.to_string()));
     refusal.into_iter().chain(deleted).collect()
@@ -194,7 +194,7 @@ fn attempts(deleter: Deleter<'_>, pvcs: &[&Claim]) -> Vec<Evidence> {
 fn former_owners(pvc: &Claim) -> Evidence {
     let owners = pvc.meta.owners.iter();
     let names: Vec<String> = owners
-        .map(|it| format!("{} {}", it.kind, it.name))
+        .map(|owner| format!("{} {}", owner.kind, owner.name))
         .collect();
     let quote = format!("{}, which was deleted", names.join(", "));
     field(&pvc.reference(), "metadata.ownerReferences", quote)

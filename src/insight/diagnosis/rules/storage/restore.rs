@@ -105,7 +105,7 @@ fn running(cx: &mut Context<'_>, restore: &Custom) -> bool {
     let title = format!("Restore {} is {}", restore.meta.name(), phase(restore));
     let mut is_failing = failed_transfers(cx, restores::transfers_of(cx.inventory(), restore));
     let transfers = restores::transfers_of(cx.inventory(), restore);
-    let waiting = transfers.filter(|it| TransferState::of(it) == TransferState::Waiting);
+    let waiting = transfers.filter(|transfer| TransferState::of(transfer) == TransferState::Waiting);
     for transfer in waiting.take(MAX_EXAMINED) {
         is_failing |= not_started(cx, restore, transfer);
     }
@@ -247,7 +247,7 @@ pub(crate) fn waiting_pod(cx: &mut Context<'_>, pod: &Pod) {
     let mut evidence = vec![label];
     let inventory = cx.inventory();
     let all: Vec<&Custom> = restores::transfers_into(inventory, pod).collect();
-    evidence.extend(all.iter().take(MAX_EXAMINED).map(|it| phase_field(it)));
+    evidence.extend(all.iter().take(MAX_EXAMINED).map(|transfer| phase_field(transfer)));
     let facts = [("restore", &**restore)];
     let cause = causes::VELERO_RESTORE_WAIT;
     cx.report(cause, &reference, confidence::STRONG, evidence, &facts);
@@ -262,7 +262,7 @@ pub(crate) fn waiting_pod(cx: &mut Context<'_>, pod: &Pod) {
             .time()
             .is_some_and(|since| cx.is_older_than(since, START_SECONDS))
     });
-    let untaken = all.iter().find(|it| matches!(phase(it), "" | "New"));
+    let untaken = all.iter().find(|transfer| matches!(phase(transfer), "" | "New"));
     if waits_long && let Some(transfer) = untaken {
         let agent = Kind::DaemonSet.at(&Key::new(transfer.meta.namespace(), "node-agent"));
         if !rules::resource(cx, &agent) {
@@ -286,7 +286,7 @@ fn left_out_of_backup(cx: &mut Context<'_>, pod: &Pod) {
     let name = pod.meta.labels.get("velero.io/backup-name");
     let mut backups = crate::insight::volumes::backup::all(cx.inventory());
     let backup = backups.find(|backup| Some(backup.meta.name()) == name);
-    let Some((backup, selector)) = backup.and_then(|it| Some((it, it.at(PATH)?))) else {
+    let Some((backup, selector)) = backup.and_then(|backup| Some((backup, backup.at(PATH)?))) else {
         return;
     };
     let text = format!("{selector}: objects without these labels are not in the Backup");

@@ -180,9 +180,9 @@ fn report(cx: &mut Context<'_>, pvc: &Claim) {
 fn deleter(inventory: &Inventory, pvc: &Claim) -> Option<(String, Evidence)> {
     let (meta, object) = (&pvc.meta, pvc.reference());
     let pruned = |app: &&Arc<App>| {
-        let sync = app.operation.as_ref().filter(|it| !it.dry_run)?;
-        let mut results = sync.results.iter().filter(|it| it.status == "Pruned");
-        results.find(|it| ObjectRef::new(&it.kind, &it.namespace, &it.name) == object)?;
+        let sync = app.operation.as_ref().filter(|sync| !sync.dry_run)?;
+        let mut results = sync.results.iter().filter(|result| result.status == "Pruned");
+        results.find(|result| ObjectRef::new(&result.kind, &result.namespace, &result.name) == object)?;
         let quote = format!(
             "PVC {} Pruned, revision {}",
             meta.name(),
@@ -199,20 +199,20 @@ fn deleter(inventory: &Inventory, pvc: &Claim) -> Option<(String, Evidence)> {
         let owners = meta
             .owners
             .iter()
-            .map(|it| inventory.owner_reference(it, meta.namespace()));
+            .map(|owner| inventory.owner_reference(owner, meta.namespace()));
         let mut containers = owners
             .chain(apps.iter().map(|app| app.reference()))
             .chain([namespace]);
-        containers.find_map(|it| {
+        containers.find_map(|container| {
             let since = inventory
-                .object(&it)?
+                .object(&container)?
                 .meta()
                 .deleting
                 .time()
                 .filter(|at| Some(*at) <= meta.deleting.time())?;
             Some((
-                format!("was deleted with {} {}", it.kind, it.key.name),
-                field(&it, "metadata.deletionTimestamp", since.to_string()),
+                format!("was deleted with {} {}", container.kind, container.key.name),
+                field(&container, "metadata.deletionTimestamp", since.to_string()),
             ))
         })
     })

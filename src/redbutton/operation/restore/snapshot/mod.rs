@@ -65,7 +65,7 @@ pub(super) fn ways(request: &Request<'_>) -> Ways {
         (None, Some(true)) => vec![Placement::InPlace],
         (None, Some(false)) => vec![Placement::Beside(None), Placement::InPlace],
     };
-    placements.iter().map(|it| way(request, it)).collect()
+    placements.iter().map(|placement| way(request, placement)).collect()
 }
 
 fn way(request: &Request<'_>, placement: &Placement) -> Result<Step, String> {
@@ -116,7 +116,7 @@ fn way(request: &Request<'_>, placement: &Placement) -> Result<Step, String> {
         add(ImpactLevel::Plain, text);
     }
     let mut swap = None;
-    if let Some(original) = request.pvc.as_ref().filter(|it| is_in_place && **it != key) {
+    if let Some(original) = request.pvc.as_ref().filter(|original| is_in_place && **original != key) {
         let text = format!(
             "it then moves that volume behind PVC {original}, without what was written since the copy"
         );
@@ -153,7 +153,7 @@ if namespace.state != NamespaceState::NotRead { impact.extend(namespace.impact()
     };
     let creations = restore
         .objects()
-        .map(|it| create_command(request.inputs.tool(), it));
+        .map(|object| create_command(request.inputs.tool(), object));
     let swap = restore
         .swap
         .iter()
@@ -334,7 +334,7 @@ fn storage_class(
     assumed: &mut Vec<String>,
 ) -> Result<Text, String> {
     let inventory = request.inventory();
-    let driver = content.and_then(|it| it.text("spec.driver")).or_else(|| {
+    let driver = content.and_then(|content| content.text("spec.driver")).or_else(|| {
         let name = request.copy.text("spec.volumeSnapshotClassName")?;
         let class = inventory.custom("VolumeSnapshotClass")?.find("", name)?;
         class.text("driver")

@@ -53,7 +53,7 @@ impl Part<'_> {
                 .into_iter()
                 .chain(pods.in_namespace(&self.namespace));
             let mut volumes = pods.flat_map(|pod| &pod.spec.volumes);
-            match volumes.find(|volume| volume.name == *name).map(|it| &it.source) {
+            match volumes.find(|volume| volume.name == *name).map(|volume| &volume.source) {
                 Some(VolumeSource::EmptyDir { .. } | VolumeSource::Ephemeral { .. }) => {}
                 Some(VolumeSource::Nfs(..) | VolumeSource::Csi(..) | VolumeSource::Other) => {
                     return Err(format!(
@@ -105,7 +105,7 @@ impl Part<'_> {
         if restore.new_namespace.is_none()
             && selectors
                 .iter()
-                .any(|path| backup.at(path).is_some_and(|it| !it.is_null()))
+                .any(|path| backup.at(path).is_some_and(|selector| !selector.is_null()))
         {
             let text = "it selected objects by label: a pod whose ConfigMap or Secret is missing keeps the restore waiting";
             add(ImpactLevel::Caution, text.into());
@@ -128,7 +128,7 @@ impl Part<'_> {
                 format!("its storage location {name} is Unavailable"),
             );
         }
-        if let Some(ahead) = restores::all(inventory).find(|it| phase(it) == "InProgress") {
+        if let Some(ahead) = restores::all(inventory).find(|other| phase(other) == "InProgress") {
             let text = format!(
                 "it starts only after Restore {} has ended",
                 ahead.meta.name()

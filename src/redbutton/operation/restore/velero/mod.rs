@@ -75,7 +75,7 @@ pub(super) fn ways(request: &Request<'_>) -> Ways {
     }
     let volumes = request.copies.volumes_in(backup);
     let parts = namespaces.into_iter().map(|namespace| {
-        let own = volumes.iter().filter(|it| it.namespace == namespace);
+        let own = volumes.iter().filter(|volume| volume.namespace == namespace);
         Part {
             request,
             volumes: own.cloned().collect(),
@@ -116,18 +116,18 @@ impl Part<'_> {
     }
 
     fn pvcs(&self) -> impl Iterator<Item = &Text> {
-        let volumes = self.volumes.iter().filter(|it| !it.is_of_vm_pod);
-        volumes.filter_map(|it| it.pvc.as_ref())
+        let volumes = self.volumes.iter().filter(|volume| !volume.is_of_vm_pod);
+        volumes.filter_map(|volume| volume.pvc.as_ref())
     }
 
     fn vm_disks(&self) -> impl Iterator<Item = &Text> {
-        let volumes = self.volumes.iter().filter(|it| it.is_of_vm_pod);
-        volumes.filter_map(|it| it.pvc.as_ref())
+        let volumes = self.volumes.iter().filter(|volume| volume.is_of_vm_pod);
+        volumes.filter_map(|volume| volume.pvc.as_ref())
     }
 
     /// The volumes whose files Velero writes through a pod, each with the name of that pod.
     fn file_copies(&self) -> impl Iterator<Item = (&CopiedVolume, &Text)> {
-        let volumes = self.volumes.iter().filter(|it| !it.is_of_vm_pod);
+        let volumes = self.volumes.iter().filter(|volume| !volume.is_of_vm_pod);
         volumes.filter_map(|volume| volume.through.as_ref().map(|(pod, _)| (volume, pod)))
     }
 
@@ -285,7 +285,7 @@ impl Part<'_> {
             .unwrap_or_default();
         if self
             .file_copies()
-            .all(|(it, _)| it.pvc.as_ref() != Some(name))
+            .all(|(volume, _)| volume.pvc.as_ref() != Some(name))
         {
             patch["metadata"] =
                 json!({"annotations": {SELECTED_NODE: self.request.node_for_copy(&key, class)}});
@@ -341,7 +341,7 @@ impl Part<'_> {
             json!({"namespace": backup.namespace(), "generateName": name_prefix(backup.name())});
         let file_copies = self
             .file_copies()
-            .map(|(it, pod)| (pod.clone(), it.pvc.clone()));
+            .map(|(volume, pod)| (pod.clone(), volume.pvc.clone()));
         VeleroRestore {
             copy: ShownCopy::of(self.request.copy),
             restore: json!({"apiVersion": "velero.io/v1", "kind": "Restore", "metadata": metadata, "spec": spec}),

@@ -36,7 +36,7 @@ impl NewNamespace {
     pub(super) fn plan(part: &Part<'_>, name: &str, rules: Vec<Value>) -> Self {
         let inputs = part.request.inputs;
         let original = inputs.inventory.namespaces.find("", &part.namespace);
-        let labels = original.iter().flat_map(|it| it.meta.labels.iter());
+        let labels = original.iter().flat_map(|namespace| namespace.meta.labels.iter());
         let labels: Map<String, Value> = labels
             .filter(|(key, _)| {
                 key.starts_with("pod-security.kubernetes.io/")
@@ -49,7 +49,7 @@ impl NewNamespace {
         let (inventory, time) = (inputs.inventory, inputs.now.strftime("%Y%m%d-%H%M%S"));
         let pvcs = inventory.claims.in_namespace(&part.namespace);
         let pods = inventory.pods.in_namespace(&part.namespace);
-        let originals = pvcs.map(|it| &it.meta).chain(pods.map(|it| &it.meta));
+        let originals = pvcs.map(|pvc| &pvc.meta).chain(pods.map(|pod| &pod.meta));
         Self {
             namespace: json!({"apiVersion": "v1", "kind": "Namespace", "metadata": metadata}),
             modifiers: Key::new(

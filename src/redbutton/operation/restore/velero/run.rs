@@ -108,7 +108,7 @@ impl VeleroRestore {
                     "PVC {into}/{pvc} exists by now, and Velero could write over its files"
                 ));
             }
-            if let Some(user) = pods.iter().find(|it| name(it) == &**pod || uses(it, pvc)) {
+            if let Some(user) = pods.iter().find(|other| name(other) == &**pod || uses(other, pvc)) {
                 return refuse(format!(
                     "pod {into}/{} exists by now, and would start on an empty PVC {pvc}",
                     name(user)
@@ -147,12 +147,12 @@ impl VeleroRestore {
             _ => {}
         }
         let transfers = self.transfers(session, restore).await;
-        let first = |state| transfers.iter().find(|it| state_of(it) == state);
-        let failure = first(TransferState::Failed).map(|it| {
+        let first = |state| transfers.iter().find(|transfer| state_of(transfer) == state);
+        let failure = first(TransferState::Failed).map(|transfer| {
             format!(
                 "{} was not restored: {}",
-                volume_of(it),
-                text_at(it, "/status/message")
+                volume_of(transfer),
+                text_at(transfer, "/status/message")
             )
         });
         if matches!(phase, "Failed" | "PartiallyFailed" | "FailedValidation") {
@@ -183,7 +183,7 @@ impl VeleroRestore {
 
     async fn queued(&self, session: &Session<'_>) -> String {
         let all = session.list(&self.restores()).await.unwrap_or_default();
-        match all.iter().find(|it| it["status"]["phase"] == "InProgress") {
+        match all.iter().find(|other| other["status"]["phase"] == "InProgress") {
             Some(ahead) => format!(
                 "waits behind Restore {}: Velero runs one at a time",
                 name(ahead)
@@ -206,7 +206,7 @@ impl VeleroRestore {
         if let Some(missing) = self
             .pvcs
             .iter()
-            .find(|wanted| pvcs.iter().all(|it| name(it) != &***wanted))
+            .find(|wanted| pvcs.iter().all(|present| name(present) != &***wanted))
         {
             return Err(WaitResult::Failed(format!(
                 "PVC {missing} was not restored"
@@ -219,7 +219,7 @@ impl VeleroRestore {
             let is_skipped = |pod: &&Text| {
                 written
                     .iter()
-                    .all(|it| text_at(it, "/spec/pod/name") != &***pod)
+                    .all(|transfer| text_at(transfer, "/spec/pod/name") != &***pod)
             };
             if let Some(pod) = expected.into_iter().find(is_skipped) {
                 return Err(WaitResult::Failed(format!(
@@ -265,11 +265,11 @@ impl VeleroRestore {
         let pods: Vec<&Value> = pods
             .iter()
             .filter(is_running)
-            .filter(|it| !is_deleted(it))
+            .filter(|pod| !is_deleted(pod))
             .collect();
         let is_ready = |pod: &Value| {
             let mut conditions = pod["status"]["conditions"].as_array().into_iter().flatten();
-            conditions.any(|it| it["type"] == "Ready" && it["status"] == "True")
+            conditions.any(|condition| condition["type"] == "Ready" && condition["status"] == "True")
         };
         Ok(match pods.iter().find(|pod| !is_ready(pod)) {
             Some(pod) => {
@@ -391,7 +391,7 @@ impl VeleroRestore {
         }
         let checked = self.check_volumes(session, restore).await;
         let count =
-            checked.map_err(|it| reworded(it, |message| format!("{ended}, but {message}")))?;
+            checked.map_err(|error| reworded(error, |message| format!("{ended}, but {message}")))?;
         let done = format!(
             "{ended}: {} restored in {}",
             counted(count, "PVC"),
@@ -493,7 +493,7 @@ async fn awaited(session: &Session<'_>, transfer: &Value) -> Result<String, Requ
     let by_agent = format!("{} waits for Velero's node agent", volume_of(transfer));
     if pod.is_empty() {
         let [namespace, name] = ["namespace", "pvc"]
-            .map(|it| text_at(&transfer["spec"]["targetVolume"], &format!("/{it}")));
+            .map(|field| text_at(&transfer["spec"]["targetVolume"], &format!("/{field}")));
         let key = Key::new(namespace, name);
         let pvc = session.get(&pvc_path(&key)).await?.unwrap_or_default();
         if awaits_first_pod(session, &pvc).await {
@@ -509,7 +509,7 @@ async fn awaited(session: &Session<'_>, transfer: &Value) -> Result<String, Requ
     let found = session
         .get(&format!("{}/{pod}", core(namespace, "pods")))
         .await?;
-    let Some(found) = found.filter(|it| it["metadata"]["uid"] == transfer["spec"]["pod"]["uid"])
+    let Some(found) = found.filter(|live| live["metadata"]["uid"] == transfer["spec"]["pod"]["uid"])
     else {
         return Ok(format!(
             "pod {pod}, through which its files are written, was deleted"

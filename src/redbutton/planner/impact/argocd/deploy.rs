@@ -188,7 +188,7 @@ impl<'a> Deploy<'a> {
             }
             for user in mounted_by(cx.inventory, &object.key) {
                 if pruned.contains(&user)
-                    || self.pushed(&user).any(|it| it == PushedChange::Unmounts)
+                    || self.pushed(&user).any(|change| change == PushedChange::Unmounts)
                 {
                     continue;
                 }

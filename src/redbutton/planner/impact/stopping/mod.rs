@@ -124,7 +124,7 @@ pub(super) fn of_scale_down(
         let (_, number) = pod.meta.name().rsplit_once('-')?;
         number.parse().ok()
         };
-        pods.retain(|pod| ordinal(pod).is_none_or(|it| !workload.ordinals(left).contains(&it)));
+        pods.retain(|pod| ordinal(pod).is_none_or(|number| !workload.ordinals(left).contains(&number)));
     } else if left > 0 {
         // The controller chooses, and keeps the pods that run.
         of_empty_dirs(plan, workload, &pods);
@@ -191,7 +191,7 @@ pub(super) fn of_unknown_change(
 fn pods_of<'a>(cx: &ImpactContext<'a>, workload: &'a Workload) -> Vec<&'a Pod> {
     let (inventory, meta) = (cx.inventory, &workload.meta);
     let sets = inventory.replica_sets.in_namespace(meta.namespace());
-    let sets = sets.filter(|set| set.meta.controller().is_some_and(|it| it.uid == meta.uid));
+    let sets = sets.filter(|set| set.meta.controller().is_some_and(|owner| owner.uid == meta.uid));
     let owners = sets.map(|set| &set.meta).chain([meta]);
     let mut pods: Vec<&Pod> = owners
         .flat_map(|owner| inventory.pods_owned_by(&owner.uid))
@@ -212,7 +212,7 @@ fn ephemeral_pvcs(pods: &[&Pod]) -> Option<Scratch> {
     let mut names = Vec::new();
     for pod in pods {
         let volumes = pod.spec.volumes.iter();
-        let ephemeral = volumes.filter(|it| matches!(it.source, VolumeSource::Ephemeral { .. }));
+        let ephemeral = volumes.filter(|volume| matches!(volume.source, VolumeSource::Ephemeral { .. }));
         names.extend(ephemeral.map(|volume| format!("{}-{}", pod.meta.name(), volume.name)));
     }
     (!names.is_empty()).then_some(Scratch::EphemeralPvcs(names))

@@ -32,8 +32,8 @@ pub(super) fn of(
     let reference = pod
         .meta
         .controller()
-        .map(|it| inventory.owner_reference(it, namespace));
-    let controller = reference.as_ref().and_then(|it| inventory.object(it));
+        .map(|owner| inventory.owner_reference(owner, namespace));
+    let controller = reference.as_ref().and_then(|reference| inventory.object(reference));
     let reference = reference.unwrap_or_else(|| pod.reference());
     if let Some(reason) = why_not_replaced(cx, pod, controller.as_ref()) {
         return Predicted {
@@ -55,7 +55,7 @@ pub(super) fn of(
         (None, Some(PodPlacement::Tight(reason))) => Prediction::MayStayPending(reason.into()),
         (None, None)
             if pod.node.is_none()
-                && pod.conditions.iter().any(|it| it.reason == "Unschedulable") =>
+                && pod.conditions.iter().any(|condition| condition.reason == "Unschedulable") =>
         {
             Prediction::MayStayPending("this pod cannot be scheduled either".into())
         }
@@ -72,7 +72,7 @@ fn why_not_replaced(
     pod: &Pod,
     controller: Option<&Object>,
 ) -> Option<NoReplacement> {
-    Some(match pod.meta.controller().map(|it| it.kind.as_str()) {
+    Some(match pod.meta.controller().map(|owner| owner.kind.as_str()) {
         None if cx
             .inventory
             .apps_managing(Kind::Pod.as_str(), &pod.meta)
@@ -82,7 +82,7 @@ fn why_not_replaced(
         }
         None => NoReplacement::OnlyByArgoCd,
         _ if cx.deletes_controllers_of(&pod.meta) => NoReplacement::DeletedController,
-        _ if controller.is_some_and(|it| it.meta().deleting.is_some()) => {
+        _ if controller.is_some_and(|controller| controller.meta().deleting.is_some()) => {
             NoReplacement::TerminatingController
         }
         Some("Job") if pod.is_finished() => NoReplacement::FinishedJob,
@@ -103,7 +103,7 @@ pub(in crate::redbutton::planner::impact) fn blocker(
         let failure = workload
             .conditions
             .iter()
-            .find(|it| it.kind == "ReplicaFailure")?;
+            .find(|condition| condition.kind == "ReplicaFailure")?;
         (workload.is_refused() && *template == *workload.template)
             .then(|| Blocker::Refused(failure.message.clone()))
     })

@@ -97,7 +97,7 @@ fn service_with_port<'a>(
 ) -> Option<&'a Arc<Service>> {
     let (pod, services) = (failure.pod, &cx.inventory().services);
     let all = services.in_namespace(pod.meta.namespace());
-    let mut all = all.filter(|it| !callee::selects(it, pod) && ports::serves(it, port));
+    let mut all = all.filter(|service| !callee::selects(service, pod) && ports::serves(service, port));
     let first = all.next()?;
     let is_only = all.all(|other| other.selector == first.selector);
     if is_only { services.get(&first.meta.key) } else { None }
@@ -179,7 +179,7 @@ fn stale_ip(cx: &Context<'_>, failure: &Failure<'_>, target: &Target<'_>) -> Opt
         other.is_ok_and(|other| other.octets()[..2] == ip.octets()[..2])
     };
     let mut pods = cx.inventory().pods.in_namespace(pod.meta.namespace());
-    if !is_near(&service.cluster_ip) && !is_near(&pod.ip) || pods.any(|it| it.ip == target.at.host)
+    if !is_near(&service.cluster_ip) && !is_near(&pod.ip) || pods.any(|other| other.ip == target.at.host)
     {
         return None;
     }
@@ -262,7 +262,7 @@ fn pod_name(cx: &Context<'_>, target: &Target<'_>) -> Option<Lead> {
         let (called, meant) = (format!(".{}", key.name), format!(".{}", set.service));
         let lead = Lead::new(causes::SERVICE_NOT_FOUND, confidence::STRONG)
             .changing(target.setting)
-            .correcting(target.setting.and_then(|it| it.corrected(&called, &meant)))
+            .correcting(target.setting.and_then(|setting| setting.corrected(&called, &meant)))
             .with("host", host)
             .with("hint", format!("; did you mean {pod}{meant}?"));
         return (called != meant).then(|| lead.quoting([declared]));
@@ -275,7 +275,7 @@ fn pod_name(cx: &Context<'_>, target: &Target<'_>) -> Option<Lead> {
     let lead = Lead::new(causes::STATEFULSET_SERVICE_NAME, confidence::CERTAIN)
         .with("host", host)
         .with("set", set.meta.name())
-        .with_some("governing", Some(&set.service).filter(|it| !it.is_empty()))
+        .with_some("governing", Some(&set.service).filter(|name| !name.is_empty()))
         .with_some("headless", headless.map(|service| service.meta.name()))
         .quoting([declared].into_iter().chain(shown));
     Some(lead.in_object(set.reference()))
@@ -306,7 +306,7 @@ pub(super) fn intended(cx: &Context<'_>, call: &Call<'_>, target: &Target<'_>) -
     if !has_error {
         return None;
     }
-    let named = services.iter().filter(|it| it.meta.name() == name);
+    let named = services.iter().filter(|service| service.meta.name() == name);
     if let [only] = named.take(2).collect::<Vec<_>>()[..] {
         let namespace = only.meta.namespace();
         return Some(format!("{name}.{namespace}, in namespace {namespace}"));

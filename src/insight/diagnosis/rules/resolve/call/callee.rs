@@ -176,7 +176,7 @@ pub(super) fn is_local(cx: &Context<'_>, pod: &Pod, at: &Endpoint) -> bool {
 
 /// Whether the pod may have an address in a setting that was not read.
 fn hides_address(failure: &Failure<'_>) -> bool {
-    let unread = failure.settings.iter().filter(|it| it.text.is_none());
+    let unread = failure.settings.iter().filter(|setting| setting.text.is_none());
     let mut names = unread.filter_map(Setting::variable);
     let is_address = |name: &str| ["HOST", "URL", "URI"].iter().any(|end| name.ends_with(end));
     !failure.settings.unread.is_empty() || names.any(is_address)

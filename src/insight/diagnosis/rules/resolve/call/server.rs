@@ -246,7 +246,7 @@ pub(super) fn answered(cx: &mut Context<'_>, call: &Call<'_>) -> bool {
         _ => confidence::POSSIBLE,
     };
     let before = cx.findings.mark();
-    let is_mixed = server.is_some_and(|it| selector::selects_others(cx, it, signal, confidence));
+    let is_mixed = server.is_some_and(|server| selector::selects_others(cx, server, signal, confidence));
     if is_mixed && cx.has_root_cause_since(before, confidence::STRONG) {
         return explain(cx, call, &[], before);
     }

@@ -64,7 +64,7 @@ pub(super) fn limit(cx: &mut Context<'_>, call: &Call<'_>, limit: Limit) -> bool
     let (shown, line) = logged.or_else(|| witness(cx, call, is_same)).unzip();
     let mut own = call.failure.settings.iter();
     let may_have_it =
-        own.any(|it| sets_it(&it)) || limit == Limit::Disk && pod.claims().count() > 0;
+        own.any(|setting| sets_it(&setting)) || limit == Limit::Disk && pod.claims().count() > 0;
     let is_own = may_have_it && call.tie != Tie::Named && call.status.is_none();
     let only = if call.server().is_some() { servers.first() } else { None };
     let assumed = is_own.then_some(pod).or(only.map(|pod| &**pod));
@@ -90,7 +90,7 @@ pub(super) fn limit(cx: &mut Context<'_>, call: &Call<'_>, limit: Limit) -> bool
     };
     let lead = Lead::new(runbook, confidence::STRONG)
         .quoting(line.into_iter().chain([signal.evidence()]))
-        .with_some("value", setting.as_ref().map(|it| it.evidence().quote))
+        .with_some("value", setting.as_ref().map(|setting| setting.evidence().quote))
         .changing(setting.as_ref());
     let before = cx.findings.mark();
     resolve::conclude(cx, server, container, lead, None);

@@ -156,7 +156,7 @@ Signal::field(&pod.reference(), "field", &path, "false")
     let failure = Failure::new(pod, container, &settings, &signal);
     let mut targets = callee::configured(cx, &failure);
     if !is_init {
-        let is_down = |own: &Service| service::live_pods(cx, own).iter().all(|it| !it.is_ready());
+        let is_down = |own: &Service| service::live_pods(cx, own).iter().all(|pod| !pod.is_ready());
         targets.retain(|target| target.service.as_deref().is_some_and(is_down));
         server::any_down(cx, &unlogged(&failure, targets, Tie::Declared));
         return;
@@ -183,21 +183,21 @@ pub(crate) fn dependencies(cx: &mut Context<'_>, pod: &Pod) {
     let is_running = stage(cx, pod) == Stage::Running;
     // That some dependency refuses connections still leaves open which one.
     let mut known = cx.findings.root_causes(Mark::START, confidence::POSSIBLE);
-    let is_known = known.any(|it| it.runbook != causes::DEPENDENCY_REFUSED);
+    let is_known = known.any(|finding| finding.runbook != causes::DEPENDENCY_REFUSED);
     drop(known);
     if is_running && is_known {
         return;
     }
     let before = cx.findings.mark();
-    let owner = pod.meta.controller().filter(|it| it.kind == "StatefulSet");
+    let owner = pod.meta.controller().filter(|owner| owner.kind == "StatefulSet");
     let peers = owner
         .into_iter()
-        .flat_map(|it| cx.inventory().pods_owned_by(&it.uid));
+        .flat_map(|owner| cx.inventory().pods_owned_by(&owner.uid));
     let peers = peers.filter(|peer| stage(cx, peer) == Stage::Unscheduled);
     for peer in peers.take(2).collect::<Vec<_>>() {
         cx.descend(&peer.reference(), |cx| scheduling::examine(cx, peer));
     }
-    for status in pod.statuses.iter().filter(|it| is_running && !it.ready) {
+    for status in pod.statuses.iter().filter(|status| is_running && !status.ready) {
         awaited(cx, pod, status);
     }
     // An init container that waits for a Job usually has a similar name.
@@ -206,7 +206,7 @@ pub(crate) fn dependencies(cx: &mut Context<'_>, pod: &Pod) {
     let mut words: Vec<&str> = words.filter(|word| word.len() >= MIN_WORD_LEN).collect();
     let mut logs = pod
         .all_statuses()
-        .flat_map(|it| log_tail::digests(cx, pod, &it.name));
+        .flat_map(|status| log_tail::digests(cx, pod, &status.name));
     if logs.any(|(_, digest)| digest.tail.iter().any(|line| line.contains("migration"))) {
         words.push("migrat");
     }
@@ -234,7 +234,7 @@ pub(super) fn jobs(cx: &mut Context<'_>, pod: &Pod, words: &[&str]) {
             workload::job(cx, job);
             // The Job's rule takes the client's error for the cause if the Job's pods are gone.
             let failed = job.conditions.as_slice().condition("Failed");
-            if let Some(failed) = failed.filter(|it| it.is_bad() && !cx.findings.has_since(before))
+            if let Some(failed) = failed.filter(|failed| failed.is_bad() && !cx.findings.has_since(before))
             {
                 job_failure::report(cx, job, failed);
             }
