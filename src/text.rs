@@ -220,7 +220,9 @@ pub(crate) fn pack<'a>(items: impl Iterator<Item = &'a str>, cells: usize) -> Ve
 pub(crate) fn breaks(text: &str, cells: usize) -> Vec<Range<usize>> {
     let cells = cells.max(8);
     let mut lines = Vec::new();
-    let (mut from, mut to, mut used) = (0, 0, 0);
+    let mut from = 0;
+let mut to = 0;
+let mut used = 0;
     for word in text.split_inclusive(' ') {
         let wide = width(word.trim_end());
         if used > 0 && used + wide > cells {
@@ -266,7 +268,8 @@ pub(crate) fn row(text: &str, cells: usize) -> &str {
 
 /// Returns the number of rows that a wrapped text takes.
 pub(crate) fn rows(text: &str, cells: usize) -> usize {
-    let (mut rest, mut rows) = (text, 0);
+    let mut rest = text;
+let mut rows = 0;
     while !rest.is_empty() {
         rest = &rest[row(rest, cells).len()..];
         rows += 1;

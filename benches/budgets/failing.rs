@@ -83,7 +83,8 @@ fn access_log(bytes: usize) -> String {
     let mut request = 0;
     while log.len() < bytes {
         let status = if request % 10 == 0 { 502 } else { 200 };
-        let (client, second) = (request % 250, request % 60);
+        let client = request % 250;
+let second = request % 60;
         writeln!(log, "10.128.0.{client} - - [01/Mar/2026:10:00:{second:02} +0000] \"GET /orders/{request} HTTP/1.1\" {status} 1615 \"-\" \"curl/8.5.0\"").unwrap();
         request += 1;
     }

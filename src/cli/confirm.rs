@@ -105,7 +105,8 @@ fn print_sections(sections: Vec<Section>) {
                 .symbol()
                 .map_or_else(String::new, |symbol| format!("{symbol} "));
             // masked whole, because a secret may span two rows
-            let (text, inset) = (redacted(clean(&statement.text)), width(&symbol));
+            let text = redacted(clean(&statement.text));
+let inset = width(&symbol);
             let rows = match columns {
                 // a command stays on one line, so that it can be copied
                 Some((columns, _)) if topic != Topic::Command => wrap(
@@ -160,8 +161,7 @@ pub(super) async fn ask_and_plan_again<W: WorkKind>(
         _ => None,
     };
     let shown = Time::now();
-    if let (Reply::Keep, Some((snapshot, pvcs))) =
-        (reply(&change, is_flagged, keepable.is_some())?, keepable)
+    if let Reply::Keep = reply(&change, is_flagged, keepable.is_some())? && let Some((snapshot, pvcs)) = keepable
     {
         Box::pin(keep(ctx, &pvcs))
             .await
@@ -213,7 +213,8 @@ pub(super) fn reply<W>(
     is_flagged: bool,
     offers_keeping: bool,
 ) -> Result<Reply, ConfirmError> {
-    let (needs, shown) = (change.needs(), Time::now());
+    let needs = change.needs();
+let shown = Time::now();
     let has_text = !needs.typed.is_empty();
     if needs.confirmation && (has_text || !is_flagged) {
         if !at_terminal() {
@@ -279,7 +280,8 @@ fn prompt<W>(change: &Change<W>, offers_keeping: bool) -> Result<Reply, ConfirmE
         );
     }
     loop {
-        let (mut answer, shown) = (String::new(), clean(required));
+        let mut answer = String::new();
+let shown = clean(required);
         eprint!("Proceed? Type {shown} to run it, anything else to cancel: ");
         io::stderr().flush()?;
         io::stdin().lock().read_line(&mut answer)?;

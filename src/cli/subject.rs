@@ -111,7 +111,8 @@ pub(super) async fn resolve(
     let Some(likeliest) = kinds.first().cloned() else {
         return Err(unknown_kind(ctx, snapshot, &typed.kind));
     };
-    let (mut found, mut unread) = (Vec::new(), None);
+    let mut found = Vec::new();
+let mut unread = None;
     for subject in spellings(typed, &kinds) {
         found = candidates(&snapshot.inventory, &subject, namespace);
         if found.is_empty() {
@@ -156,7 +157,8 @@ pub(super) async fn resolve(
             .map(|place| format!(" in {place}"))
             .unwrap_or_default();
         let hint = elsewhere.map(|object| format!("; there is {}", clean(&object.short())));
-        let (name, hint) = (&typed.name, hint.unwrap_or_default());
+        let name = &typed.name;
+let hint = hint.unwrap_or_default();
         let mut reasons = vec![match unread {
             Some(reason) => format!(
                 "cannot tell whether {likeliest} {name} exists{place}: {}{hint}",
@@ -378,7 +380,8 @@ fn candidates(inventory: &Inventory, subject: &Subject, namespace: Option<&str>)
 }
 
 fn is_known(inventory: &Inventory, object: &ObjectRef) -> bool {
-    let (namespace, name) = (&object.key.namespace, &object.key.name);
+    let namespace = &object.key.namespace;
+let name = &object.key.name;
     inventory.object(object).is_some()
         || inventory.has_of_proxmox(object)
         || inventory.message_subject(object).is_some()

@@ -61,10 +61,8 @@ pub(super) async fn perform(
     plan: OperationPlan,
 ) -> Result<Outcome, NotAttempted> {
     let (connection, change) = try_out(ctx, snapshot, rules, plan).await?;
-    let (planner, executor) = (
-        ServerPlanner::of(ctx, snapshot, rules),
-        executor(ctx, &user()),
-    );
+    let planner = ServerPlanner::of(ctx, snapshot, rules);
+let executor = executor(ctx, &user());
     let writer = connection.writer();
     let executed = writer
         .execute(authorize(change)?, &executor, &planner, &|_| {})

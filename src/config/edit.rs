@@ -127,7 +127,8 @@ impl ConfigEditor {
             self.not_utf8 = Some(checkout.into());
             return;
         };
-        let (url, file) = (without_credentials(url.trim()), self.path.clone());
+        let url = without_credentials(url.trim());
+let file = self.path.clone();
         for entry in self.entries("repository") {
             let text = |key: &str| entry.get(key).and_then(Item::as_str).unwrap_or_default();
             let listed = RepositoryConfig {

@@ -90,7 +90,8 @@ mod tests {
 
     #[test]
     fn contradictions_and_unsafe_settings_are_refused_at_their_line() {
-        let (url, token) = ("url = 'https://p.example'", "token = { env = 'T' }");
+        let url = "url = 'https://p.example'";
+let token = "token = { env = 'T' }";
         for (first, second, expected) in [
             (url, "username = 'me'", "needs `password`"),
             (url, "password = { env = 'P' }", "needs `username`"),

@@ -5,7 +5,8 @@ use super::{ArgoConfig, Config, Field, Invalid, ProxmoxConfig, checkouts};
 impl Config {
     /// Returns the first invalid value as an error.
     pub(super) fn validate(&self) -> Result<(), Invalid> {
-        let (glass, minutes) = (Field::top("glass"), self.glass.minutes);
+        let glass = Field::top("glass");
+let minutes = self.glass.minutes;
         if !(1..=240).contains(&minutes) {
             let why = format!("{minutes} is out of range: expected 1 to 240 minutes");
             return Err(glass.at("minutes").invalid(why));

@@ -53,7 +53,8 @@ impl Questions {
         snapshot: Snapshot,
         subject: ObjectRef,
     ) -> impl Future<Output = ()> + use<> {
-        let (signals, (keep, closed)) = (Arc::<Signals>::default(), oneshot::channel());
+        let signals = Arc::<Signals>::default();
+let (keep, closed) = oneshot::channel();
         self.0.retain(|_, (_, keep)| !keep.is_closed());
         self.0.insert(worker.id, (signals.clone(), keep));
         async move {

@@ -70,7 +70,8 @@ impl FixWorker {
         inventory: Box<Inventory>,
         judgement: Box<Judgement>,
     ) {
-        let (reader, now) = (self.reader.clone(), self.ctx.now());
+        let reader = self.reader.clone();
+let now = self.ctx.now();
         let found = assess_push(&self.ctx, reader, &inventory, &judgement, now).await;
         self.reply(Event::PushPlanned(id, found)).await;
     }
@@ -276,7 +277,8 @@ impl FixWorker {
 
     /// Lets the user edit a copy of the patched file. The checkout stays as it is.
     async fn edit(&self, fix: PreparedFix) -> Result<PreparedFix, JobError> {
-        let (file, line) = (fix.patch.location.file.clone(), fix.patch.location.line);
+        let file = fix.patch.location.file.clone();
+let line = fix.patch.location.line;
         let mut changes = fix.patch.files.iter();
         let Some(change) = changes.find(|change| change.file == file) else {
             return Ok(fix);

@@ -137,10 +137,8 @@ impl InteractiveWorker {
             Ok(command) => command,
             Err(err) => return Some(Err(err)),
         };
-        let (context, line) = (
-            cleared.context(),
-            Masked::command(cleared.line()).into_string(),
-        );
+        let context = cleared.context();
+let line = Masked::command(cleared.line()).into_string();
         let (done, result) = oneshot::channel();
         let handover = Handover {
             command,

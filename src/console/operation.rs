@@ -93,7 +93,8 @@ impl OperationWorker {
             .connect(confirmed.work(), stop)
             .await
             .map_err(|err| format!("nothing was done: {err}"))?;
-        let (id, ui) = (self.id, self.ui.clone());
+        let id = self.id;
+let ui = self.ui.clone();
         let on_progress = move |message: String| ui.send_progress(Event::Progress(id, message));
         let executor = executor(&self.ctx, who);
         let writer = connection.writer();

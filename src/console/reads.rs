@@ -106,7 +106,8 @@ pub(super) async fn task_log(ctx: Ctx, id: u64, task: ObjectRef, ui: EventSender
         let mut lines = Lines::default();
         proxmox::task_log(&settings, ctx.timeout(), &task.key.name, |part| {
             lines.push(part.as_bytes());
-            let (ui, part) = (ui.clone(), std::mem::take(&mut lines.ready));
+            let ui = ui.clone();
+let part = std::mem::take(&mut lines.ready);
             async move { ui.send(Event::LogPart(id, part)).await.is_ok() }
         })
         .await

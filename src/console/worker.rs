@@ -110,7 +110,8 @@ impl Worker {
         if self.ctx.globals.dump.is_some() {
             return;
         }
-        let (reader, ui) = (self.session.reader(), self.ui.clone());
+        let reader = self.session.reader();
+let ui = self.ui.clone();
         let monitor = monitoring::monitor(&self.ctx, reader.as_ref());
         let configured = monitoring::announcements(&self.ctx, reader.as_ref());
         self.session.alertmanager.clone_from(&monitor.alertmanager);
@@ -135,7 +136,9 @@ impl Worker {
 
     /// Runs a job, or starts the task that does.
     async fn run(&mut self, job: Job) {
-        let (ctx, reader, ui) = (self.ctx.clone(), self.session.reader(), self.ui.clone());
+        let ctx = self.ctx.clone();
+let reader = self.session.reader();
+let ui = self.ui.clone();
         match job {
             // the UI quits and copies by itself, and the generation of a job shows that it arrived
             Job::Quit | Job::Copy(_) | Job::AcknowledgeSwitch => {}
@@ -257,8 +260,8 @@ impl Worker {
             }
             Job::Record(record) => writes::record(self.journal(), record, ui).await,
             Job::KeepVolumes => {
-                let (keeping, context) =
-                    (self.session.keeping.clone(), self.session.context().into());
+                let keeping = self.session.keeping.clone();
+let context = self.session.context().into();
                 tokio::spawn(keeping.keep_new(ctx, context, ui));
             }
             Job::RememberGuard(holds) => self.session.keeping.remember_guard(holds).await,
@@ -366,9 +369,12 @@ impl Worker {
         shown: Vec<ObjectRef>,
         now: Time,
     ) {
-        let (reader, ui) = (self.session.reader(), self.ui.clone());
-        let (runbooks, ctx) = (self.runbooks.clone(), self.ctx.clone());
-        let (scanner, secrets) = (self.session.scanner.clone(), self.secrets.clone());
+        let reader = self.session.reader();
+let ui = self.ui.clone();
+        let runbooks = self.runbooks.clone();
+let ctx = self.ctx.clone();
+        let scanner = self.session.scanner.clone();
+let secrets = self.secrets.clone();
         let history = self.history.history(&self.ctx);
         self.session.read(async move {
             let request = ScanRequest {
@@ -401,7 +407,8 @@ impl Worker {
             tail,
             ..LogQuery::default()
         };
-        let (source, ui) = (self.session.log_source(), self.ui.clone());
+        let source = self.session.log_source();
+let ui = self.ui.clone();
         self.spawn_stream(*id, logs::read(source, *id, query, since, ui));
     }
 

@@ -38,7 +38,8 @@ const SECRET_SUFFIXES: [&str; 9] = [
 pub fn masked(command: &str) -> String {
     let mut secrets = secrets(command);
     secrets.sort_by_key(|secret| secret.start);
-    let (mut out, mut done) = (String::with_capacity(command.len()), 0);
+    let mut out = String::with_capacity(command.len());
+let mut done = 0;
     for secret in secrets {
         if secret.start >= done {
             out.extend([&command[done..secret.start], INLINE_MASK]);
@@ -79,7 +80,9 @@ fn secrets(command: &str) -> Vec<Range<usize>> {
     let is_separator = |c: char| c == '=' || c.is_whitespace();
     let ends_name = |c: char| is_separator(c) || matches!(c, '"' | '\'');
     // `judged` has the starts of the values that an assigning flag has decided on.
-    let (mut found, mut judged, mut done) = (Vec::new(), Vec::new(), 0);
+    let mut found = Vec::new();
+let mut judged = Vec::new();
+let mut done = 0;
     for (at, separator) in command.match_indices(is_separator) {
         let name = command[..at].rsplit(ends_name).next().unwrap_or_default();
         let value = command[at + separator.len()..].trim_start();

@@ -42,7 +42,8 @@ pub(crate) async fn store_checkout(
     repository: &str,
     typed: &str,
 ) -> Result<Config, StoreError> {
-    let (file, repository) = (ctx.config_file.clone(), repository.to_owned());
+    let file = ctx.config_file.clone();
+let repository = repository.to_owned();
     let typed = typed.to_owned();
     spawn_blocking(move || store(&file, &repository, &directory(&typed))).await?
 }

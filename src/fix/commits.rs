@@ -74,10 +74,8 @@ impl Fixer {
             .manifests(inventory, std::slice::from_ref(app))
             .await?
             .remove(app);
-        let (manifest, checkouts) = (
-            manifest.ok_or_else(|| FixError::NoManifest(app.clone()))?,
-            self.checker(inventory).checkouts(),
-        );
+        let manifest = manifest.ok_or_else(|| FixError::NoManifest(app.clone()))?;
+let checkouts = self.checker(inventory).checkouts();
         let done = spawn_blocking(move || {
             AppHistory::open(&checkouts, &manifest)
                 .and_then(|mut history| history.as_mut().map(work).transpose())

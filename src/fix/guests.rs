@@ -87,7 +87,8 @@ impl Fixer {
             FixSubject::Finding(finding) => {
                 let evidence = finding.evidence.first();
                 let quote = evidence.map_or(&*finding.title, |evidence| evidence.quote.as_str());
-                let (rule, step) = (&finding.id, &finding.fix.summary);
+                let rule = &finding.id;
+let step = &finding.fix.summary;
                 (
                     finding.object.object(),
                     format!("Finding {rule}: {quote}. {step}"),

@@ -223,7 +223,8 @@ impl Fixer {
         options: Vec<Proposal>,
     ) -> Result<Vec<Proposal>, FixError> {
         let checker = self.checker(inventory);
-        let (mut admitted, mut refusal) = (Vec::new(), None);
+        let mut admitted = Vec::new();
+let mut refusal = None;
         for option in options {
             let live = manifests.get(&option.object).unwrap_or_default();
             match checks::check_proposal(&checker, live, &option).await {
@@ -299,7 +300,8 @@ match refusal { Some(err) if admitted.is_empty() => Err(err), _ => Ok(admitted),
         }
         let live = self.live_object(inventory, &proposal.object).await?;
         fix::check_template(&proposal, &live.manifest)?;
-        let (manifest, app) = (live.manifest.clone(), live.application.as_ref());
+        let manifest = live.manifest.clone();
+let app = live.application.as_ref();
         let app = app.map(|(app, _)| app.clone());
         let proposal = checks::with_losses(inventory, &manifest, proposal);
         let edits = proposal.clone();
@@ -325,7 +327,8 @@ match refusal { Some(err) if admitted.is_empty() => Err(err), _ => Ok(admitted),
         object: &ObjectRef,
         field: &FieldPath,
     ) -> Result<Location, FixError> {
-        let (live, field) = (self.live_object(inventory, object).await?, field.clone());
+        let live = self.live_object(inventory, object).await?;
+let field = field.clone();
         self.in_checkouts(live, move |checkouts, target| {
             gitops::locate(checkouts, target, &field)
         })

@@ -67,7 +67,8 @@ impl Fixer {
         mut proposal: Proposal,
     ) -> Result<PreparedFix, FixError> {
         let fallbacks = std::mem::take(&mut proposal.fallbacks);
-        let (ends, is_chosen) = (proposal.ends.clone(), proposal.is_chosen);
+        let ends = proposal.ends.clone();
+let is_chosen = proposal.is_chosen;
         let mut best = self.prepare_one(inventory, proposal).boxed().await;
         for fallback in fallbacks {
             if best

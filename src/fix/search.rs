@@ -40,7 +40,8 @@ pub(super) fn search(
     let head = history
         .objects_at(&history.head.clone())?
         .unwrap_or_default();
-    let (mut linked, mut old) = (Vec::new(), 0);
+    let mut linked = Vec::new();
+let mut old = 0;
     for commit in commits {
         let deployed = history.deployed_at(commit);
         let (is_old, may_miss) = match wanted {

@@ -209,7 +209,8 @@ fn carry_over_last_sync(app: &mut App, previous: Operation) {
 /// Whether two applications with the same name are the same. An empty UID matches any, because a
 /// list may omit UIDs.
 fn is_same(left: &App, right: &App) -> bool {
-    let (left, right) = (&left.meta.uid, &right.meta.uid);
+    let left = &left.meta.uid;
+let right = &right.meta.uid;
     left == right || left.is_empty() || right.is_empty()
 }
 
@@ -260,7 +261,8 @@ mod tests {
 
     #[test]
     fn app_of_an_additional_instance_is_listed_once_in_either_order() {
-        let (object, mut from_api) = (app("a", AppVia::Kubernetes), app("a", AppVia::Api));
+        let object = app("a", AppVia::Kubernetes);
+let mut from_api = app("a", AppVia::Api);
         Arc::make_mut(&mut from_api).meta.key = Key::new("argocd@first", "web");
         for order in [[&object, &from_api], [&from_api, &object]] {
             let mut inventory = inventory();
@@ -273,7 +275,8 @@ mod tests {
 
     #[test]
     fn different_apps_with_the_same_name_are_both_kept() {
-        let (object, other) = (app("a", AppVia::Kubernetes), app("b", AppVia::Api));
+        let object = app("a", AppVia::Kubernetes);
+let other = app("b", AppVia::Api);
         let both = ["argocd Api", "argocd@cluster Kubernetes"];
         for order in [[&object, &other], [&other, &object]] {
             let mut inventory = inventory();

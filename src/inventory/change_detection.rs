@@ -320,7 +320,8 @@ mod tests {
     fn usage_change_redraws_but_does_not_trigger_a_diagnosis() {
         let mut inventory = Inventory::new();
         inventory.apply(usage(100));
-        let (version, facts) = (inventory.version(), inventory.facts());
+        let version = inventory.version();
+let facts = inventory.facts();
         inventory.apply(usage(100));
         assert_eq!(inventory.version(), version);
         inventory.apply(usage(200));

@@ -111,7 +111,8 @@ impl Details {
     /// Returns the objects in the lists of a namespace, or with `None` in all lists. The caller
     /// records the read.
     pub(super) fn listed_in(&self, namespace: Option<&str>) -> impl Iterator<Item = &Arc<Custom>> {
-        let (kind, first) = (Text::new(), Text::new());
+        let kind = Text::new();
+let first = Text::new();
         let lists = self.entries.range(
             DetailKey::List {
                 kind,
@@ -197,7 +198,8 @@ impl Inventory {
     /// Like [`Self::object`], but also searches the lists that were read on demand.
     pub(crate) fn any_object(&self, reference: &ObjectRef) -> Option<Object> {
         self.object(reference).or_else(|| {
-            let (kind, namespace) = (reference.kind.clone(), reference.key.namespace.clone());
+            let kind = reference.kind.clone();
+let namespace = reference.key.namespace.clone();
             let Detail::List(list) = self.detail(&DetailKey::List { kind, namespace })?.found()?
             else {
                 return None;

@@ -45,7 +45,8 @@ impl DumpSummary {
             };
             return format!("Read {messages} and no objects, so no cause can be confirmed.");
         }
-        let (objects, logs) = (counted(self.objects, "object"), counted(self.logs, "log"));
+        let objects = counted(self.objects, "object");
+let logs = counted(self.logs, "log");
         format!("Read {objects} and {logs} from the dump.")
     }
 

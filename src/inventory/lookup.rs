@@ -328,7 +328,8 @@ impl Inventory {
 
 /// Refers to an owner in an object's namespace. It shares their strings, which tables compare faster.
 fn beside(object: &Key, owner: &Owner) -> ObjectRef {
-    let (namespace, name) = (object.namespace.clone(), owner.name.clone());
+    let namespace = object.namespace.clone();
+let name = owner.name.clone();
     ObjectRef::at(owner.kind.clone(), &Key { namespace, name })
 }
 
@@ -418,10 +419,8 @@ mod tests {
         app.meta.key = Key::new("team@second", "web");
         let mut inventory = Inventory::new();
         inventory.put(Object::App(app.into()));
-        let (key, id) = (
-            "argocd.argoproj.io/tracking-id",
-            "team_web:/Service:shop/web",
-        );
+        let key = "argocd.argoproj.io/tracking-id";
+let id = "team_web:/Service:shop/web";
         let meta = Meta {
             key: Key::new("shop", "web"),
             annotations: Labels::new(vec![(key.into(), id.into())]),

@@ -152,7 +152,8 @@ impl<T: HasMeta> Table<T> {
         }
         let nth = nth - usize::from(is_last);
         let part = &mut parts[nth];
-        let (at, tag) = (part.count_before(namespace, name), tag(namespace, name));
+        let at = part.count_before(namespace, name);
+let tag = tag(namespace, name);
         part.edit(|rows| {
             rows.objects.insert(at, object);
             rows.tags.insert(at, tag);

@@ -20,7 +20,8 @@ impl Inventory {
                 .revision_size(vm)
                 .or_else(|| self.instancetype_size(vm));
         }
-        let (vcpus, memory) = (vm.spec.vcpus(), vm.spec.memory);
+        let vcpus = vm.spec.vcpus();
+let memory = vm.spec.memory;
         (!memory.is_zero()).then_some(VmSize { vcpus, memory })
     }
 

@@ -58,7 +58,8 @@ impl AutoProgress {
         task: &str,
         description: &str,
     ) -> Result<(), NotAppended> {
-        let (entry, backlog) = (entry(date, task, description), self.backlog.clone());
+        let entry = entry(date, task, description);
+let backlog = self.backlog.clone();
         let waiting = self.lock_backlog();
         let earlier = waiting.as_ref().map_or("", |(_, entries)| entries.as_str());
         let appended = append_lines(&self.path, &format!("{earlier}{entry}\n"));
@@ -81,7 +82,8 @@ impl AutoProgress {
     fn lock_backlog(&self) -> io::Result<(File, String)> {
         let mut options = OpenOptions::new();
         options.create(true).read(true).append(true).mode(0o600);
-        let (mut file, mut entries) = (options.open(&self.backlog)?, String::new());
+        let mut file = options.open(&self.backlog)?;
+let mut entries = String::new();
         file.lock()?;
         file.read_to_string(&mut entries)?;
         Ok((file, entries))

@@ -112,7 +112,7 @@ fn progress_entries(progress: &str) -> Vec<(Vec<String>, Option<Time>)> {
             heading = Some(first);
         } else if !indented {
             heading = None;
-        } else if let (Some(heading), Some((lines, _))) = (&heading, entries.last_mut()) {
+        } else if let Some(heading) = &heading && let Some((lines, _)) = entries.last_mut() {
             let item = ["- ", "* ", "+ "]
                 .iter()
                 .find_map(|mark| text.strip_prefix(mark));
@@ -209,7 +209,8 @@ mod tests {
             "    - move cache-7 to 10.9.9.9",
         ];
         let past = History::new(&progress.join("\n"), &[]);
-        let (cause, now) = ("relay-0: dial 10.1.2.3:2525", time("2026-02-01T00:00:00Z"));
+        let cause = "relay-0: dial 10.1.2.3:2525";
+let now = time("2026-02-01T00:00:00Z");
         let found = past.like(cause, now);
         assert_eq!(found.len(), 1, "{found:?}");
         assert!(found[0].starts_with("PROGRESS.md: [2025-11-02]: MAIL OUTAGE - "));

@@ -106,7 +106,8 @@ pub(super) fn workload(load: &WorkloadRow) -> Value {
 fn pod_spec(load: &WorkloadRow) -> Value {
     let probe = |path: &str| json!({"httpGet": {"path": path, "port": 8080, "scheme": "HTTP"}, "periodSeconds": 10, "timeoutSeconds": 1, "failureThreshold": 3, "successThreshold": 1});
     let mut container = json!({"name": load.name, "image": load.image, "imagePullPolicy": "IfNotPresent", "resources": {"requests": {"cpu": format!("{}m", load.cpu), "memory": format!("{}Mi", load.memory)}, "limits": {"memory": format!("{}Mi", load.limit)}}, "ports": [{"containerPort": 8080, "protocol": "TCP"}], "livenessProbe": probe("/healthz"), "readinessProbe": probe("/ready")});
-    let (mut mounts, mut volumes) = (Vec::new(), Vec::new());
+    let mut mounts = Vec::new();
+let mut volumes = Vec::new();
     if let Some((claim, path)) = load.claim {
         mounts.push(json!({"name": "data", "mountPath": path}));
         volumes.push(json!({"name": "data", "persistentVolumeClaim": {"claimName": claim}}));

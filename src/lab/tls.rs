@@ -100,7 +100,9 @@ pub(super) async fn serve(lab: Arc<Lab>, server: Server, service: Router) {
         } else {
             server.identity.acceptor.clone()
         };
-        let (service, lab, idle) = (service.clone(), lab.clone(), server.idle);
+        let service = service.clone();
+let lab = lab.clone();
+let idle = server.idle;
         tokio::spawn(async move {
             let handshake_timeout = idle.unwrap_or(HANDSHAKE);
             let Ok(Ok(stream)) =

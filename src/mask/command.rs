@@ -110,7 +110,8 @@ fn mask_body(body: &mut Value, is_secret: bool) {
     }
     for operation in body.as_array_mut().into_iter().flatten() {
         let path = operation["path"].as_str().unwrap_or_default();
-        let (first, last) = (path.split('/').nth(1), path.rsplit('/').next());
+        let first = path.split('/').nth(1);
+let last = path.rsplit('/').next();
         // The path of a variable has its index, and not its name.
         let is_hidden = (is_secret && first.is_some_and(|field| SECRET_FIELDS.contains(&field)))
             || (path.contains("/env/") && last == Some("value"));

@@ -101,7 +101,8 @@ pub(crate) fn mask_across_lines(log: &str) -> Cow<'_, str> {
     if memchr::memmem::find(log.as_bytes(), b"PRIVATE KEY").is_some() {
         return mask_keeping_lines(log);
     }
-    let (mut masker, mut found) = (LogMasker::default(), Vec::new());
+    let mut masker = LogMasker::default();
+let mut found = Vec::new();
     for line in crate::text::lines(log) {
         let is_open = masker.reach > 0 || !masker.structure.is_idle();
         if is_open || may_name_later_value(line.trim_end()) {
@@ -203,7 +204,8 @@ mod tests {
     #[test]
     fn a_private_key_is_masked_across_lines() {
         let mark = |word| format!("-----{word} PRIVATE KEY-----");
-        let (begin, end) = (mark("BEGIN"), mark("END"));
+        let begin = mark("BEGIN");
+let end = mark("END");
         let mut masker = LogMasker::default();
         let masked = [&*begin, "TUlJRQ", "QQ==", &*end, "ready"].map(|line| masker.mask(line));
         assert_eq!(masked, [&*begin, "***", "***", &*end, "ready"]);

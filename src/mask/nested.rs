@@ -10,7 +10,8 @@ const LOOKUPS: [&str; 5] = ["get(", "env(", "Env(", "fetch(", "["];
 
 /// Returns the secrets of the list or map that opens at `start`, and where it or its line ends.
 pub(super) fn in_brackets(text: &str, start: usize, field: Field) -> (Vec<Range<usize>>, usize) {
-    let (mut found, mut open) = (Vec::new(), Vec::new());
+    let mut found = Vec::new();
+let mut open = Vec::new();
     // The field whose value comes next, and whether that value may have spaces.
     let mut named = Some((field, true));
     let mut at = start;
@@ -25,7 +26,8 @@ pub(super) fn in_brackets(text: &str, start: usize, field: Field) -> (Vec<Range<
             _ => {
                 let has_spaces = named.is_none_or(|(_, has_spaces)| has_spaces);
                 let (token, end) = token(text, at, bracket == '{' && named.is_none(), has_spaces);
-                let (is_quoted, rest) = (token.start > at, text[end..].trim_start_matches(' '));
+                let is_quoted = token.start > at;
+let rest = text[end..].trim_start_matches(' ');
                 at = end;
                 if named.is_none() && rest.starts_with([':', '=']) {
                     let value = rest[1..].strip_prefix('>').unwrap_or(&rest[1..]);
@@ -123,7 +125,9 @@ pub(super) fn is_expression(value: &str) -> bool {
 
 /// Returns the strings of the expression at `start` that are secrets.
 pub(super) fn in_expression(text: &str, start: usize, name: Sensitivity) -> Vec<Range<usize>> {
-    let (mut found, mut at, mut depth) = (Vec::new(), start, 0);
+    let mut found = Vec::new();
+let mut at = start;
+let mut depth = 0;
     while let Some(next) = text[at..].chars().next() {
         if let Some(inside) = quoted(text, at) {
             let is_lookup = LOOKUPS.iter().any(|call| text[..at].ends_with(call));

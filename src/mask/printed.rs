@@ -57,7 +57,8 @@ fn mask_lines(text: &str) -> Cow<'_, str> {
 
 /// Masks each part on its own, so that no mask replaces a delimiter.
 fn mask_between<'a>(text: &'a str, delimiters: &[char]) -> Cow<'a, str> {
-    let (mut found, mut end) = (Vec::new(), 0);
+    let mut found = Vec::new();
+let mut end = 0;
     // The indentation of the `secretKeyRef` or `configMapKeyRef` that the part belongs to.
     let mut reference: Option<usize> = None;
     for part in text.split(delimiters) {
@@ -83,7 +84,9 @@ fn mask_between<'a>(text: &'a str, delimiters: &[char]) -> Cow<'a, str> {
 
 /// The names of the fields are the program's own, so only the strings are examined.
 fn mask_json(json: &str) -> Cow<'_, str> {
-    let (mut out, mut done, mut from) = (String::new(), 0, 0);
+    let mut out = String::new();
+let mut done = 0;
+let mut from = 0;
     while let Some(literal) = next_string(json, from) {
         from = literal.end;
         if let Some(masked) = mask_literal(&json[literal.clone()]) {

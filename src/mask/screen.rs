@@ -49,7 +49,8 @@ fn phrases(row: &str) -> impl Iterator<Item = (usize, &str)> {
         let bytes = rest.as_bytes();
         let ends = |at: &usize| bytes[*at] == b'\n' || bytes[*at..].starts_with(GAP.as_bytes());
         let length = (0..bytes.len()).find(ends).unwrap_or(bytes.len());
-        let (start, phrase) = (row.len() - rest.len(), &rest[..length]);
+        let start = row.len() - rest.len();
+let phrase = &rest[..length];
         rest = &rest[length..];
         (length > 0).then_some((start, phrase.trim_ascii_end()))
     })
@@ -68,7 +69,8 @@ fn may_have_secret(phrase: &str) -> bool {
 fn search(phrase: &str) -> Vec<Range<usize>> {
     let mut secrets = secrets_in_message(phrase);
     secrets.retain(|secret| {
-        let (before, value) = (phrase.get(..secret.start), phrase.get(secret.clone()));
+        let before = phrase.get(..secret.start);
+let value = phrase.get(secret.clone());
         before
             .zip(value)
             .is_some_and(|(before, value)| is_certain(before, value))

@@ -154,7 +154,8 @@ if nesting == Nesting::File { self.section = None; }
             self.section = Some(child(self.parent(), name));
             return Vec::new();
         }
-        let (parent, item) = (self.parent(), scalar(content));
+        let parent = self.parent();
+let item = scalar(content);
         // Below `password:`, `a=b` is a password, and so is base64 with its padding.
         let is_text = |entry: &Entry<'_>| {
             entry.separator == "="

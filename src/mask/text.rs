@@ -136,7 +136,8 @@ pub(super) fn replace(text: &str, mut ranges: Vec<Range<usize>>) -> Cow<'_, str>
         return text.into();
     }
     ranges.sort_by_key(|range| range.start);
-    let (mut out, mut done) = (String::with_capacity(text.len()), 0);
+    let mut out = String::with_capacity(text.len());
+let mut done = 0;
     for range in ranges {
         if range.start > done || out.is_empty() {
             out.extend([&text[done..range.start], INLINE_MASK]);
@@ -150,7 +151,8 @@ impl Rule {
     fn secret(self, text: &str, groups: &Captures<'_>) -> Option<Range<usize>> {
         let end = groups.get(0)?.end();
         let range = groups.get(1).map_or(end..end, |group| group.range());
-        let (group, rest) = (text.get(range.clone())?, text.get(end..)?);
+        let group = text.get(range.clone())?;
+let rest = text.get(end..)?;
         let is_secret = match self {
             Self::Always => true,
             Self::Literal => Sensitivity::Secret.hides(group),
@@ -161,10 +163,8 @@ impl Rule {
             Self::Webhook => return webhook_secret(group).map(|at| range.start + at..range.end),
             Self::Assignment => false,
             Self::NamedAfter => {
-                let (name, value) = (
-                    text.get(groups.get(2)?.range())?,
-                    group.trim_matches(['"', '\'']),
-                );
+                let name = text.get(groups.get(2)?.range())?;
+let value = group.trim_matches(['"', '\'']);
                 return Sensitivity::of(name)
                     .hides(value)
                     .then(|| range_in(text, value));

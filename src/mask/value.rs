@@ -39,7 +39,8 @@ pub(super) fn is_prose(word: &str) -> bool {
 /// Returns the secret in the string of a program that starts at `start`.
 pub(super) fn string(text: &str, start: usize, name: &str) -> Option<Range<usize>> {
     let inside = quoted(text, start)?;
-    let (sensitivity, string) = (Sensitivity::of(name), &text[inside.clone()]);
+    let sensitivity = Sensitivity::of(name);
+let string = &text[inside.clone()];
     // `("password", "token")` is a list of names.
     let is_secret = match name.contains(char::is_lowercase) {
         true => hides_string(sensitivity, string),
@@ -85,7 +86,9 @@ pub(super) fn assigned(
     if text[..name.start].ends_with('\\') && text[name.clone()].starts_with('n') {
         name.start += 1;
     }
-    let (key, start, rest) = (&text[name.clone()], separator.end, &text[separator.end..]);
+    let key = &text[name.clone()];
+let start = separator.end;
+let rest = &text[separator.end..];
     if key != "data" && !Signs::of(key).has_name() {
         return Vec::new();
     }
@@ -112,8 +115,10 @@ fn assigned_scalar(
     separator: Range<usize>,
 ) -> Option<Range<usize>> {
     let start = separator.end;
-    let (before, separator) = (text.get(..name.start)?, text.get(separator)?);
-    let (name, rest) = (text.get(name)?, text.get(start..)?);
+    let before = text.get(..name.start)?;
+let separator = text.get(separator)?;
+    let name = text.get(name)?;
+let rest = text.get(start..)?;
     if name == "stringData" || (name == "data" && text.contains("kind: Secret\n")) {
         return block(text, indentation(before)?, start);
     }
@@ -165,7 +170,8 @@ let range = match in_quotes {
 /// Returns the word at `start`, after a colon, if it is a value rather than the start of a reason.
 fn in_sentence(text: &str, before: &str, start: usize) -> Option<Range<usize>> {
     let range = word(text, start);
-    let (value, after) = (text.get(range.clone())?, text.get(range.end..)?);
+    let value = text.get(range.clone())?;
+let after = text.get(range.end..)?;
     // The name ends a path, an image or an ARN.
     if before.ends_with(['/', ':', '@']) || value.ends_with(':') || is_prose(value) {
         return None;
@@ -235,7 +241,8 @@ pub(super) fn quoted(text: &str, start: usize) -> Option<Range<usize>> {
         .chars()
         .next()
         .filter(|c| "\"'".contains(*c))?;
-    let (start, rest) = (start + escapes + 1, &rest[escapes + 1..]);
+    let start = start + escapes + 1;
+let rest = &rest[escapes + 1..];
     let mut ends = rest.match_indices([quote, '\n']);
     let length = ends.find_map(|(at, end)| {
         let slashes = at - rest[..at].trim_end_matches('\\').len();

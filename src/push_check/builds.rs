@@ -62,10 +62,8 @@ impl Checker {
             if needs.is_empty() {
                 continue;
             }
-            let (settings, object) = (
-                self.argocd_settings(&app.new, "argocd-cm").await,
-                object_of(&app.new),
-            );
+            let settings = self.argocd_settings(&app.new, "argocd-cm").await;
+let object = object_of(&app.new);
             for (option, mut defect) in needs {
                 let (reason, is_certain) =
                     match &settings {
@@ -110,7 +108,8 @@ pub(super) fn describe(diff: &RepoDiff, at: usize, report: &mut CheckReport) {
     let Some(BeforeAfter { before, after }) = &app.builds else {
         return;
     };
-    let (name, mut gap) = (app.name(), None);
+    let name = app.name();
+let mut gap = None;
     let of_app = |keys: &[&str]| diff.locate_app(at, &FieldPath::of(keys));
     let mut add = |severity, place, message: String| {
         report.add(
@@ -260,7 +259,8 @@ fn misplaced(diff: &RepoDiff, at: usize, report: &mut CheckReport) {
             .filter(|namespace| !namespace.is_empty()),
     )
     .collect();
-    let (object, own) = (object_of(new), namespace(new));
+    let object = object_of(new);
+let own = namespace(new);
     if let [usual] = known[..]
         && old.is_null()
         && !["", usual].contains(&own)

@@ -89,10 +89,8 @@ impl Checker {
                 future::leave_secret(&mut after, change);
             }
         }
-        let (others, here) = (
-            syncs.others.iter().map(|(_, object)| object),
-            syncs.all.iter().filter(|sync| sync.is_here),
-        );
+        let others = syncs.others.iter().map(|(_, object)| object);
+let here = syncs.all.iter().filter(|sync| sync.is_here);
         lay_over(
             &mut before,
             &Vec::from_iter(

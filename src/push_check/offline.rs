@@ -73,7 +73,8 @@ impl Checker {
         let mut lost: Vec<ObjectRef> = certain.map(|result| result.object.clone()).collect();
         let mut guarded = Vec::new();
         for deletion in deletions(diff, syncs) {
-            let (object, how) = (object_of(&deletion.manifest), &deletion.how);
+            let object = object_of(&deletion.manifest);
+let how = &deletion.how;
 let is_guarded = !deletion.is_elsewhere && self.last_guard.as_ref().is_some_and(|exclusions| !may_be_exempt(&deletion.manifest, exclusions));
             let message = if is_guarded {
                 format!(

@@ -110,10 +110,8 @@ let awaited = prerequisite.map(kind);
                 limit_range::check(ranges, pods)
             }));
         }
-        let (quotas, ranges) = (
-            self.all_of(Kind::Quota, within, syncs).await,
-            ranges.found().unwrap_or_default(),
-        );
+        let quotas = self.all_of(Kind::Quota, within, syncs).await;
+let ranges = ranges.found().unwrap_or_default();
         let room = judge(CheckKind::Quotas, &quotas, &|quotas| {
             quota::check(quotas, &ranges, self.with_counts(change).as_ref(), pods)
         });

@@ -46,8 +46,7 @@ impl Checker {
                 message.contains(&format!("{key}: field not declared in schema"))
             })
         });
-        if let (Some(unknown), None, Admission::Refused(reason)) =
-            (unknown, &result.repair, &mut result.outcome)
+        if let Some(unknown) = unknown && result.repair.is_none() && let Admission::Refused(reason) = &mut result.outcome
         {
             let meant = self
                 .schemas_of(change)

@@ -104,7 +104,8 @@ impl Reveal {
         (secret, key): (&SecretKeys, &str),
         destination: Destination,
     ) -> Change<Self> {
-        let (identity, target) = (&inventory.identity, secret.target.clone());
+        let identity = &inventory.identity;
+let target = secret.target.clone();
         let tool = if identity.openshift.is_empty() {
             "kubectl"
         } else {

@@ -173,7 +173,8 @@ impl Ctx {
     /// # Errors
     /// If the profile that `globals` names cannot be read.
     pub fn unconfigured(globals: Globals) -> Result<Self, ProfileError> {
-        let (config, paths) = (Config::default(), Paths::of_user());
+        let config = Config::default();
+let paths = Paths::of_user();
         Ok(Self {
             profile: profile(&globals, &config)?,
             globals,

@@ -95,7 +95,8 @@ pub(crate) fn record_volumes(ctx: &Ctx, inventory: &mut Inventory, listed: Time)
         // Its deletion may have been confirmed while the lists were read.
         inventory.set_keeping(KeepingWatch::of(ctx).current);
     }
-    let (episodes, had_summary) = (log.episodes.clone(), log.summary.is_some());
+    let episodes = log.episodes.clone();
+let had_summary = log.summary.is_some();
     if log.follow_volumes(inventory, look) {
         let stored = lock.and_then(|_held| {
             if log.episodes != episodes {
@@ -137,7 +138,8 @@ fn read_summary(log: &Path) -> (Option<ClusterSummary>, bool) {
 
 /// Returns the log, and the lines of other versions.
 fn read(path: &Path) -> io::Result<(IncidentLog, Vec<String>)> {
-    let (mut log, mut others) = (IncidentLog::default(), Vec::new());
+    let mut log = IncidentLog::default();
+let mut others = Vec::new();
     let bytes = if path.is_file() {
         fs::read(path)?
     } else {
@@ -177,7 +179,8 @@ fn lock_file(path: &Path) -> io::Result<File> {
 }
 
 fn lock_promptly(path: &Path) -> io::Result<File> {
-    let (file, deadline) = (lock_file(path)?, Instant::now() + LOCK_PATIENCE);
+    let file = lock_file(path)?;
+let deadline = Instant::now() + LOCK_PATIENCE;
     loop {
         match file.try_lock() {
             Ok(()) => return Ok(file),
@@ -254,7 +257,8 @@ mod tests {
 
     fn log(seconds: impl Iterator<Item = i64>) -> IncidentLog {
         let episodes = seconds.map(|second| {
-            let (mut episode, at) = (Episode::default(), Time::from_second(second).unwrap());
+            let mut episode = Episode::default();
+let at = Time::from_second(second).unwrap();
             (episode.id, episode.noticed, episode.ended) = (second.to_string(), at, Some(at));
             episode
         });

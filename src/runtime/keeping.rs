@@ -42,7 +42,8 @@ pub(crate) fn choice_of(ctx: &Ctx) -> Keeping {
 
 /// Stores whether the guard holds, if an inventory has read that, and gives it what is stored then.
 pub(crate) fn remember_guard(inventory: &mut Inventory) {
-    let (keeping, holds) = (inventory.keeping(), Guard::of(inventory).is_holding());
+    let keeping = inventory.keeping();
+let holds = Guard::of(inventory).is_holding();
     if let Some((file, holds)) = keeping.file.as_deref().zip(holds) {
         choice::remember_guard(file, holds);
         inventory.set_keeping(Keeping {
@@ -99,7 +100,8 @@ impl KeepingWatch {
         let current = &mut self.current;
         let mut differs = false;
         if let Some(file) = &current.file {
-            let (choice, guard_held) = (choice::read(file), choice::guard_held(file));
+            let guard_held = choice::guard_held(file);
+let choice = choice::read(file);
             differs = choice != current.choice || guard_held != current.guard_held;
             (current.choice, current.guard_held) = (choice, guard_held);
         }

@@ -93,7 +93,8 @@ fn applies(ctx: &Ctx, section: &MonitoringConfig, context: &str) -> bool {
     if section.contexts.is_empty() {
         return true;
     }
-    let (known, mut names) = (ctx.known_contexts(), section.contexts.iter());
+    let known = ctx.known_contexts();
+let mut names = section.contexts.iter();
     names.any(|name| known.compare(name, context) == Likeness::Same)
 }
 

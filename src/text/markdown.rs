@@ -23,7 +23,8 @@ pub(crate) fn text(raw: &str) -> String {
         for _ in 0..word.chars().count().max(1) {
             let c = line[at..].chars().next().unwrap_or(c);
             let next = at + c.len_utf8();
-            let (before, after) = (line[..at].chars().next_back(), line[next..].chars().next());
+            let before = line[..at].chars().next_back();
+let after = line[next..].chars().next();
             match c {
                 '<' => out.push_str("&lt;"),
                 _ if marker == Some(at) || is_markup(before, c, after) => out.extend(['\\', c]),

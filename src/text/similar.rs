@@ -12,7 +12,8 @@ pub(crate) fn nearest(wanted: &str, names: impl Iterator<Item = String>) -> Opti
 /// Whether two names differ only by a typo: punctuation, letter case, or up to two letters in one
 /// place. Names that differ only in a number are siblings, not typos.
 pub(crate) fn is_typo(a: &str, b: &str) -> bool {
-    let (a, b) = (letters(a), letters(b));
+    let a = letters(a);
+let b = letters(b);
     let stem = |name: &str| name.replace(|c: char| c.is_ascii_digit(), "");
     let longest = a.len().max(b.len());
     a == b || stem(&a) != stem(&b) && longest - common(&a, &b) <= (longest / 4).min(2)

@@ -255,7 +255,8 @@ impl Theme {
             return bold.add_modifier(Modifier::REVERSED);
         }
         // unlike the named black and white, these do not change with bold or the terminal's palette
-        let (black, white) = (Color::Indexed(16), Color::Indexed(231));
+        let black = Color::Indexed(16);
+let white = Color::Indexed(231);
         bold.bg(colour)
             .fg(if is_dark(colour) { white } else { black })
     }
@@ -382,7 +383,8 @@ mod tests {
             };
             0.2126 * linear(red) + 0.7152 * linear(green) + 0.0722 * linear(blue)
         };
-        let (first, second) = (luminance(first) + 0.05, luminance(second) + 0.05);
+        let first = luminance(first) + 0.05;
+let second = luminance(second) + 0.05;
         first.max(second) / first.min(second)
     }
 

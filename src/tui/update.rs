@@ -221,7 +221,8 @@ fn open_action_menu(app: &mut App) {
     if let Some(Screen::Detail(detail)) = app.stack.last()
         && let Some(DetailLine::Past(id, ..)) = detail.lines(&app.source()).get(detail.cursor)
     {
-        let (id, object) = (*id, detail.object.clone());
+        let id = *id;
+let object = detail.object.clone();
         action_menu::open_with_rollback(app, object, id);
         return;
     }

@@ -39,7 +39,9 @@ async fn look_up_one(fixer: &Fixer, inventory: &Inventory, way: &GitWay) -> GitL
             ..GitLookup::default()
         };
     }
-    let (mut places, mut files, mut failure) = (Vec::new(), Vec::new(), None);
+    let mut places = Vec::new();
+let mut files = Vec::new();
+let mut failure = None;
     for field in way.fields.iter().take(MAX_OBJECTS) {
         let found = fixer.locate(inventory, &field.object, &field.path).await;
         let place = match found {

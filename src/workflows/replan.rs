@@ -62,7 +62,8 @@ pub async fn plan_again(
 ) -> Result<Work, ReplanError> {
     let basis = shown.basis(&inputs.inventory);
     let reader = refresh(ctx, reader, &mut inputs.inventory, basis).await?;
-    let (inventory, now) = (&inputs.inventory, inputs.now);
+    let inventory = &inputs.inventory;
+let now = inputs.now;
     let mut current = shown.plan_again(&inputs)?;
     match &mut current {
         Work::Git(plan) if shown.is_push() => {

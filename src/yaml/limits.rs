@@ -94,7 +94,8 @@ fn line_where_aliases_exceed(text: &str, limit: usize) -> Option<usize> {
     let mut sizes = FxHashMap::<usize, usize>::default();
     // The anchor of each open collection, and the total at its start.
     let mut open = Vec::new();
-    let (mut total, mut copied) = (0, 0);
+    let mut total = 0;
+let mut copied = 0;
     for (event, span) in Parser::new_from_str(text).map_while(Result::ok) {
         match event {
             Event::Scalar(value, _, anchor, _) => {
@@ -157,7 +158,8 @@ mod tests {
     #[test]
     fn aliases_that_expand_too_far_are_refused() {
         let copies = |bytes, count| {
-            let (value, aliases) = ("x".repeat(bytes), "*a,".repeat(count));
+            let value = "x".repeat(bytes);
+let aliases = "*a,".repeat(count);
             format!("a: &a {value}\nb: [{aliases}]\n")
         };
         let level = |n: usize| format!("k{n}: &{n} [{}]\n", format!("*{} ,", n - 1).repeat(9));

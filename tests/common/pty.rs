@@ -117,7 +117,8 @@ fn has_menu_entry(text: &str, entry: &str) -> bool {
 /// Passes the program's output on, but keeps back a frame until it is complete, as a terminal with
 /// synchronized output does.
 fn forward_whole_frames(mut reader: impl Read, output: &mpsc::Sender<Vec<u8>>) {
-    let (mut buffer, mut pending) = ([0; 8192], Vec::new());
+    let mut buffer = [0; 8192];
+let mut pending = Vec::new();
     while let Ok(count @ 1..) = reader.read(&mut buffer) {
         pending.extend_from_slice(&buffer[..count]);
         let begin = memchr::memmem::rfind(&pending, b"\x1b[?2026h");
@@ -190,7 +191,8 @@ impl Screen {
         };
         let mut buffer = Buffer::empty(Rect::new(0, 0, columns, rows));
         for at in buffer.area.positions() {
-            let (from, to) = (screen.cell(at.y, at.x).unwrap(), &mut buffer[at]);
+            let from = screen.cell(at.y, at.x).unwrap();
+let to = &mut buffer[at];
             if from.has_contents() {
                 to.set_symbol(from.contents());
             }

@@ -444,7 +444,8 @@ fn a_missing_subject_has_no_evidence() {
 #[test]
 fn the_key_copies_what_the_command_prints() {
     const START: &str = "\u{1b}]52;c;";
-    let (dump, state) = (shop(), tempfile::tempdir().unwrap());
+    let dump = shop();
+let state = tempfile::tempdir().unwrap();
     let mut screen = Screen::open(&["--dump", dump.path()], state.path());
     screen.wait("Incidents");
     screen.row("pods", "web-0");

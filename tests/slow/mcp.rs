@@ -72,10 +72,8 @@ fn data(text: &str) -> Vec<&str> {
 /// Starts a server on a dump with one pod, whose log has 2,000 numbered lines and an instruction.
 fn on_dump(options: &[&str]) -> (Client, TempDir) {
     let home = tempfile::tempdir().unwrap();
-    let (dump, logs) = (
-        home.path().join("dump"),
-        home.path().join("dump/logs/shop/web"),
-    );
+    let dump = home.path().join("dump");
+let logs = home.path().join("dump/logs/shop/web");
     let pod = json!({"apiVersion": "v1", "kind": "Pod",
         "metadata": {"name": "web", "namespace": "shop", "creationTimestamp": "2026-01-01T00:00:00Z"},
         "spec": {"containers": [{"name": "app", "image": "web:1"}]}});

@@ -143,7 +143,8 @@ async fn fix(args: &FixArgs, ctx: &Ctx, secrets: &SecretAccess) -> Result<Exit, 
         return Err(Exit::Usage);
     }
     let typed = subject::parse(ctx, &args.subject, args.object_name.as_deref())?;
-    let (runbooks, rules) = (runbooks::of(ctx)?, ctx.rules()?);
+    let runbooks = runbooks::of(ctx)?;
+let rules = ctx.rules()?;
     let mut snapshot =
         gather_for_diagnosis(&ctx.showing(HostReads::for_kind(&typed.kind)), secrets).await?;
     let fixer = Fixer::new(ctx, snapshot.reader(), args.repo.clone()).fetching(args.fetch);
@@ -203,7 +204,7 @@ async fn fix(args: &FixArgs, ctx: &Ctx, secrets: &SecretAccess) -> Result<Exit, 
             }
         }
     }
-    if let (Some(plan), Some(Outcome::Done(_))) = (recreation, &report.push) {
+    if let Some(plan) = recreation && let Some(Outcome::Done(_)) = &report.push {
         match class::recreate(ctx, &snapshot, &rules, plan).await {
             Ok(text) => report.recreated = Some(text),
             Err(err) => report.error = Some(err.to_string()),
@@ -230,7 +231,8 @@ async fn prepare(
     object: &ObjectRef,
 ) -> Result<PreparedFix, NoPatch> {
     let proposal = if args.set.is_empty() {
-        let (rule, repo) = (args.rule.as_deref(), args.repo.as_deref());
+        let rule = args.rule.as_deref();
+let repo = args.repo.as_deref();
         let class = snapshot.inventory.classes.get(&object.key);
         let can_retain = object.kind == Kind::StorageClass.as_str()
             && class.is_some_and(|class| deletes_volumes(class) || is_left_forced(class));
@@ -242,7 +244,8 @@ async fn prepare(
             problem => return fix_problem(args, fixer, snapshot, runbooks, &problem?).await,
         }
     } else {
-        let (inventory, replaced) = (&snapshot.inventory, args.replace.as_deref());
+        let inventory = &snapshot.inventory;
+let replaced = args.replace.as_deref();
         let proposal = fixer.propose_assignments(inventory, object, &args.set, replaced);
         snapshot
             .wait_line()

@@ -40,7 +40,8 @@ fn overview(command: &Command) -> String {
 
 fn groups(command: &Command) -> Vec<String> {
     let styles = command.get_styles();
-    let (header, literal) = (styles.get_header(), styles.get_literal());
+    let header = styles.get_header();
+let literal = styles.get_literal();
     let describe = |sub: &Command| {
         let name = sub.get_name();
         let text = entry(&format!("  {name:13}"), &summary(sub));

@@ -153,7 +153,8 @@ pub(crate) fn markdown(located: &Located) -> String {
         );
         for (finding, source) in &group {
             let app = finding.owner.app.as_deref().unwrap_or_default();
-            let (mut object, evidence) = (finding.object.short(), quote(finding));
+            let mut object = finding.object.short();
+let evidence = quote(finding);
             if let Some(source) = source {
                 let _ = write!(object, " ({source})");
             }

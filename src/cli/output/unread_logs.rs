@@ -24,7 +24,8 @@ fn why(snapshot: &Snapshot, live: &str) -> String {
 
 /// Like [`of_ready`], and counts the logs whose older lines are missing.
 pub(crate) fn of(snapshot: &Snapshot, namespace: Option<&str>) -> Vec<Unchecked> {
-    let (logs, unread) = (&snapshot.logs, of_ready(snapshot, namespace));
+    let logs = &snapshot.logs;
+let unread = of_ready(snapshot, namespace);
     let selected = logs
         .iter()
         .filter(|(key, _)| namespace.is_none_or(|only| key.namespace == only));

@@ -134,7 +134,8 @@ impl EvidenceCache {
         };
         let mut outdated = Vec::new();
         self.log_reads.retain(|key, read| {
-            let (age, size) = (now.duration_since(read.at), on_screen.get(key).copied());
+            let age = now.duration_since(read.at);
+let size = on_screen.get(key).copied();
             // A long log is kept only while it is on screen.
             let is_long = read.size > LogSize::Sample && age > TTL;
             // A sample does not show why its pod has failed since.
@@ -146,11 +147,9 @@ impl EvidenceCache {
                 return false;
             };
             let run = Run::of(pod, &key.container);
-            let (grows, restarted, failed) = (
-                !key.previous && run.is_running,
-                run != read.run,
-                read.has_failed,
-            );
+            let grows = !key.previous && run.is_running;
+let restarted = run != read.run;
+let failed = read.has_failed;
             let ttl = match size {
                 Some(_) => TTL,
                 None if worst.contains(key) && (restarted || failed) => TTL,
@@ -298,7 +297,8 @@ mod tests {
             wanted: vec![key.clone()],
             ..Needs::default()
         };
-        let (mut evidence, start) = (EvidenceCache::default(), Instant::now());
+        let mut evidence = EvidenceCache::default();
+let start = Instant::now();
         // Returns whether the log was read, and whether there is one afterwards.
         let mut round = |seconds, uid: &str, restarts: i32, works: bool| {
             let status = json!({"containerStatuses": [{"name": "app", "restartCount": restarts}]});
@@ -340,7 +340,8 @@ mod tests {
             .worst
             .details
             .push(DetailKey::ConfigMap(Key::new("shop", "web")));
-        let (mut evidence, start) = (EvidenceCache::default(), Instant::now());
+        let mut evidence = EvidenceCache::default();
+let start = Instant::now();
         let reads = [(0, 1), (5, 1), (10, 2), (15, 2)].map(|(seconds, day)| {
             let operation =
                 json!({"phase": "Succeeded", "finishedAt": format!("2026-01-0{day}T00:00:00Z")});
@@ -357,12 +358,14 @@ mod tests {
 
     #[test]
     fn a_log_is_read_whole_on_screen_and_dropped_afterwards() {
-        let (mut inventory, mut pod) = (Inventory::new(), Pod::default());
+        let mut inventory = Inventory::new();
+let mut pod = Pod::default();
         pod.meta.key = Key::new("shop", "web");
         let log = LogKey::of(&pod.meta.key, &"app".into(), false);
         let config = DetailKey::ConfigMap(pod.meta.key.clone());
         inventory.put(Object::Pod(pod.into()));
-        let (mut evidence, start) = (EvidenceCache::default(), Instant::now());
+        let mut evidence = EvidenceCache::default();
+let start = Instant::now();
         let mut round = |needs: &Needs, seconds| {
             let now = start + Duration::from_secs(seconds);
             let Batch { logs, details } = evidence.next_batch(&inventory, needs, now);
@@ -406,7 +409,8 @@ mod tests {
 
     #[test]
     fn the_logs_of_ready_pods_are_read_at_a_fixed_rate_and_dropped_when_a_pod_fails() {
-        let (mut inventory, mut needs) = (Inventory::new(), Needs::default());
+        let mut inventory = Inventory::new();
+let mut needs = Needs::default();
         for number in 0..100 {
             let mut pod = Pod::default();
             pod.meta.key = Key::new("shop", &format!("web{number}"));
@@ -414,7 +418,8 @@ mod tests {
             needs.sampled.push(log);
             inventory.put(Object::Pod(pod.into()));
         }
-        let (mut evidence, start) = (EvidenceCache::default(), Instant::now());
+        let mut evidence = EvidenceCache::default();
+let start = Instant::now();
         let mut round = |needs: &Needs, seconds| {
             let now = start + Duration::from_secs(seconds);
             let asked = evidence.next_batch(&inventory, needs, now).logs;

@@ -101,10 +101,12 @@ impl Scanner {
     async fn scan(&mut self, request: &Arc<ScanRequest>) -> (Scan, Duration) {
         // If the task fails, only the logs remain: those of a dump cannot be read again.
         let spare = Self::new(self.evidence.logs.clone());
-        let (mut scanner, request) = (std::mem::replace(self, spare), request.clone());
+        let mut scanner = std::mem::replace(self, spare);
+let request = request.clone();
         let mut thread = std::mem::take(&mut scanner.thread);
         let done = thread.run(move || {
-            let (started, allowance) = (cpu_time(), scanner.allowance(&request.inventory));
+            let started = cpu_time();
+let allowance = scanner.allowance(&request.inventory);
             let slice = allowance.map(|time| Slice::new(time, cpu_time));
             let case = DiagnosisInput {
                 inventory: &request.inventory,
@@ -229,7 +231,8 @@ impl Scanner {
 /// Diagnoses objects in a copy of the inventory, so that looking at one opens no incident.
 fn add_unlisted(scan: &mut Scan, input: &DiagnosisInput<'_>, objects: Vec<Object>) {
     for object in objects {
-        let (subject, mut inventory) = (object.reference(), input.inventory.clone());
+        let subject = object.reference();
+let mut inventory = input.inventory.clone();
         inventory.put(object);
         let input = DiagnosisInput {
             inventory: &inventory,
@@ -308,7 +311,8 @@ pub(super) async fn run_scan(
         }
     }
     let (mut scan, mut took) = scanner.scan(&request).await;
-    let (is_first, began) = (scanner.credited.is_none(), Instant::now());
+    let is_first = scanner.credited.is_none();
+let began = Instant::now();
     let goes_on = |round: usize| round < ROUNDS || is_first && began.elapsed() < FIRST_SCAN_TIME;
     for round in 0.. {
         let Some(reader) = reader.as_ref() else {

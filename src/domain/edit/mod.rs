@@ -86,7 +86,8 @@ impl FieldPath {
 
     /// Returns every scalar and empty collection in a value, with its path.
     pub(crate) fn leaves(root: &Value) -> Vec<(Self, &Value)> {
-        let (mut found, mut pending) = (Vec::new(), vec![(Self::default(), root)]);
+        let mut found = Vec::new();
+let mut pending = vec![(Self::default(), root)];
         while let Some((path, value)) = pending.pop() {
             let below = |step| Self([&path.0[..], &[step]].concat());
             match value {

@@ -14,7 +14,8 @@ let (head, tail) = within.rsplit_once(old)?;
                 rest.is_some_and(|rest| rest.starts_with(&replacement))
             })
     };
-    let (mut result, mut copied) = (String::new(), 0);
+    let mut result = String::new();
+let mut copied = 0;
     for (at, _) in text.match_indices(within) {
         let end = at + within.len();
         if !splits_word(text, at) && !splits_word(text, end) && !is_replaced(at) {

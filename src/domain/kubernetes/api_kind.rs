@@ -182,7 +182,8 @@ impl ApiKind {
     /// Returns the API path of its objects in `namespace`, or in all namespaces if that is empty.
     pub(crate) fn path(&self, namespace: &str) -> String {
         let root = if self.group.is_empty() { "api" } else { "apis" };
-        let (version, plural) = (self.api_version(), &self.plural);
+        let version = self.api_version();
+let plural = &self.plural;
         if self.namespaced && !namespace.is_empty() {
             format!("/{root}/{version}/namespaces/{namespace}/{plural}")
         } else {

@@ -187,7 +187,8 @@ impl GuestSource {
         let entry = match &self.entry {
             Some(entry) => {
                 let other_id = entry.other_id.map(|id| format!(", but with VMID {id}"));
-                let (matched_by, other_id) = (entry.matched_by, other_id.unwrap_or_default());
+                let matched_by = entry.matched_by;
+let other_id = other_id.unwrap_or_default();
                 format!(
                     "{} in {} (same {matched_by}{other_id})",
                     entry.host, entry.at

@@ -96,7 +96,8 @@ fn backup_errors(lines: &[&str]) -> Text {
         let mut words = command.split(' ').skip_while(|word| *word != "--storage");
         words.nth(1)
     });
-    let (mut errors, mut guest_start) = (Vec::new(), 0);
+    let mut errors = Vec::new();
+let mut guest_start = 0;
     for (at, line) in lines.iter().enumerate() {
         if line.starts_with("INFO: Starting Backup of VM ") {
             guest_start = at;

@@ -100,10 +100,8 @@ impl Field {
         }
         let normal = normalize(name);
         let mut words = normal.rsplit('_');
-        let (last, previous) = (
-            words.next().unwrap_or_default(),
-            words.next().unwrap_or_default(),
-        );
+        let last = words.next().unwrap_or_default();
+let previous = words.next().unwrap_or_default();
         let value = Sensitivity::of(name);
         let is_mention = normal.starts_with("EXISTING")
             || has_word(MENTIONS, previous)

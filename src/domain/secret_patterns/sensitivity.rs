@@ -59,10 +59,8 @@ impl Sensitivity {
             .rsplit('_')
             .skip_while(|word| has_word(ENCODINGS, word) || word.parse::<u8>().is_ok())
             .map(|word| word.trim_end_matches(|c: char| c.is_ascii_digit()));
-        let (last, previous) = (
-            words.next().unwrap_or_default(),
-            words.next().unwrap_or_default(),
-        );
+        let last = words.next().unwrap_or_default();
+let previous = words.next().unwrap_or_default();
         let is_variable = !name.contains(char::is_lowercase);
         let is_secret = match last {
             _ if has_word(LOCATIONS, last) || previous == "PUBLIC" => return Self::Plain,

@@ -96,7 +96,8 @@ impl Inventory {
     }
 
     fn with_ancestors<'a>(&'a self, groups: impl Iterator<Item = &'a String>) -> BTreeSet<String> {
-        let (mut pending, mut found) = (Vec::from_iter(groups), BTreeSet::new());
+        let mut pending = Vec::from_iter(groups);
+let mut found = BTreeSet::new();
         while let Some(group) = pending.pop() {
             if found.insert(group.clone()) {
                 pending.extend(self.parents.get(group).into_iter().flatten());
@@ -121,7 +122,8 @@ impl Inventory {
             let leaves = variable.flattened().into_iter();
             leaves.map(move |leaf| (level, leaf))
         });
-        let (at, own_level) = (listing.at.clone(), layers.len() - 1);
+        let at = listing.at.clone();
+let own_level = layers.len() - 1;
         let mut host = Host::new(name.into(), at, groups, variables.collect(), own_level);
         host.files = listing.files.union(&self.group_files).cloned().collect();
         host.is_also_group = matches!(name, "all" | "ungrouped")
@@ -137,7 +139,8 @@ fn expand(names: &str) -> Vec<String> {
         let (before, rest) = names.split_once('[')?;
         let (range, after) = rest.split_once(']')?;
         let (first, last) = range.split_once(':')?;
-        let (numbers, width) = (first.parse::<u32>().ok()?..=last.parse().ok()?, first.len());
+        let numbers = first.parse::<u32>().ok()?..=last.parse().ok()?;
+let width = first.len();
         let names = numbers.map(|number| format!("{before}{number:0width$}{after}"));
         Some(names.take(MAX_RANGE).collect::<Vec<_>>())
     };

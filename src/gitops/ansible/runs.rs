@@ -56,7 +56,8 @@ pub(crate) fn runs(
     guest: &Guest,
 ) -> Result<Vec<PlaybookRun>, NoRun> {
     let projects = Projects::read(checkouts, guests)?;
-    let (mut runs, mut obstacle) = (Vec::new(), None);
+    let mut runs = Vec::new();
+let mut obstacle = None;
     for (host, likeness) in projects.hosts_of(guest) {
         match runs_for(&projects, guest, host, host.entry(guest, likeness)) {
             Ok(found) => runs.extend(found),
@@ -95,7 +96,8 @@ fn runs_for(
     host: &Host,
     entry: InventoryEntry,
 ) -> Result<Vec<PlaybookRun>, NoRun> {
-    let (name, at) = (entry.host.clone(), entry.at.clone());
+    let name = entry.host.clone();
+let at = entry.at.clone();
     if let Some(id) = entry.other_id {
         return Err(NoRun::OtherId { host: name, at, id });
     }
@@ -112,7 +114,8 @@ fn runs_for(
 let Some(files) = files else {
         return Err(NoRun::NoPlaybook { host: name, at });
     };
-    let (mut runs, mut digests) = (Vec::new(), BTreeMap::new());
+    let mut runs = Vec::new();
+let mut digests = BTreeMap::new();
     for ((reference, skipped), playbook) in selecting {
         let directory = directory(files, &playbook.file.name, &at.file);
         let inputs = digests.entry(directory.clone());
@@ -159,7 +162,8 @@ fn describe(reference: &Reference) -> String {
 
 /// Returns the directory of the nearest `ansible.cfg`, or else the one that has both files below it.
 fn directory(files: &Files, playbook: &str, inventory: &str) -> PathBuf {
-    let (playbook, inventory) = (Path::new(playbook), Path::new(inventory));
+    let playbook = Path::new(playbook);
+let inventory = Path::new(inventory);
     let mut above = playbook
         .ancestors()
         .skip(1)

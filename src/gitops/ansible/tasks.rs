@@ -17,7 +17,8 @@ use crate::domain::{
 
 /// Returns a playbook with the files and the roles that it names, and those that they name.
 pub(super) fn task_files(files: &Files, playbook: &Playbook) -> Vec<Rc<File>> {
-    let (mut found, mut next) = (vec![playbook.file.clone()], 0);
+    let mut found = vec![playbook.file.clone()];
+let mut next = 0;
     while let Some(file) = found.get(next) {
         let mut names = named_files(files, file);
         names.retain(|name| found.iter().all(|known| known.name != *name));

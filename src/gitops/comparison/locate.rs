@@ -46,12 +46,10 @@ impl RepoDiff {
                         .find(|listed| listed.kind() == kind(app.manifest()) && listed.name == app.name())
                         .map(|listed| &listed.path)
                 };
-                let (draft, file) = (
-                    tree.draft(),
-                    Some(&app.file)
+                let draft = tree.draft();
+let file = Some(&app.file)
                         .filter(|file| !file.is_empty())
-                        .or_else(written)?,
-                );
+                        .or_else(written)?;
                 let objects = read_objects(&draft, file).ok()?;
                 let own = objects
                     .iter()

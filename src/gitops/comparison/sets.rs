@@ -77,7 +77,8 @@ fn listed_files(tree: &Tree) -> Documents {
 /// Whether it has a generator that may read the branch.
 pub(super) fn reads(set: &Value, branch: &Branch) -> bool {
     git_generators(&set["spec"]).iter().any(|git| {
-        let (url, revision) = (text(&git["repoURL"]), text(&git["revision"]));
+        let url = text(&git["repoURL"]);
+let revision = text(&git["revision"]);
         url.contains("{{") || revision.contains("{{") || branch.is_followed_by(url, revision)
     })
 }

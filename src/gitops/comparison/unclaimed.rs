@@ -89,7 +89,8 @@ fn is_for_manifests(tree: &Tree, file: &str) -> bool {
 
 /// Returns the objects with data in a file. In a template, only its PVCs are found.
 fn volumes_in(tree: &Tree, file: &str, has_data: fn(&Value) -> bool) -> Vec<DroppedPvc> {
-    let (draft, text) = (tree.draft(), tree.read(file));
+    let draft = tree.draft();
+let text = tree.read(file);
     let objects = read_objects(&draft, file).ok();
     let Some(objects) = objects.filter(|objects| !objects.is_empty() && !text.contains("name: {{"))
     else {

@@ -135,7 +135,8 @@ pub(in crate::gitops) fn line_in_template(
     let (Some(mut at), None) = (starts.next(), starts.next()) else {
         return 1;
     };
-    let (mut value, mut column) = (object, None);
+    let mut value = object;
+let mut column = None;
     for step in &path.0 {
         let key = match (step, value.as_array().map(Vec::as_slice)) {
             (PathStep::Key(key), _) => format!("{key}:"),

@@ -86,10 +86,8 @@ impl Chart {
         // For a range, Argo CD reports the version that it took.
         let name = source.chart().unwrap_or_default();
         let remote = |version: &str| Remote::new(&repository, name, version);
-        let (declared, synced) = (
-            remote(text(&source.spec["targetRevision"])),
-            remote(&source.synced),
-        );
+        let declared = remote(text(&source.spec["targetRevision"]));
+let synced = remote(&source.synced);
         let is_exact = checkouts.charts.mode == CacheMode::Pinned;
         let remote = if declared.is_pinned() || !synced.is_pinned() || is_exact {
             declared
@@ -150,7 +148,8 @@ impl Chart {
         for parameter in items(&self.option_value(&home, "fileParameters")?) {
             let path = text(&parameter["path"]);
             let (file, draft, _) = self.resolve(checkouts, &home, source, path)?;
-            let (key, checkout) = (text(&parameter["name"]).into(), other(draft));
+            let key = text(&parameter["name"]).into();
+let checkout = other(draft);
             self.file_parameters
                 .push((key, ValuesFile { file, checkout }));
         }

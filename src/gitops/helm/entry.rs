@@ -14,7 +14,8 @@ impl Chart {
         let root = kustomization(draft, place)?;
         let entry = place.path.get(&root).unwrap_or(&Value::Null);
         let dir = parent(place.file.as_deref().unwrap_or_default());
-        let (name, repository) = (text(&entry["name"]), text(&entry["repo"]));
+        let name = text(&entry["name"]);
+let repository = text(&entry["repo"]);
         let version = scalar_text(&entry["version"]).unwrap_or_default();
         let home = root["helmGlobals"]["chartHome"].as_str();
         let home = home.unwrap_or("charts");

@@ -51,7 +51,8 @@ impl Chart {
     /// Returns the keys that the templates read, which need not have a default.
     pub(super) fn keys_in_templates(&self, draft: &Draft) -> Result<Vec<FieldPath>, SourceError> {
         let home = self.checkout.as_ref().unwrap_or(draft);
-        let (mut keys, dependencies) = (Vec::new(), self.dependency_keys(draft));
+        let mut keys = Vec::new();
+let dependencies = self.dependency_keys(draft);
         for (inside, file) in self.contents(draft)?.files {
             let reads = |name: &str| inside.starts_with(&format!("charts/{name}/templates/"));
             let scope = match dependencies.iter().find(|(name, _)| reads(name)) {
@@ -268,7 +269,8 @@ fn as_subtree(
     edit: &FieldEdit,
     depth: usize,
 ) -> Vec<(Fit, Vec<FieldEdit>)> {
-    let (field, rest) = (prefix(&edit.path, depth), &edit.path.0[depth..]);
+    let field = prefix(&edit.path, depth);
+let rest = &edit.path.0[depth..];
     let same_value = field.get(object).is_some_and(|rendered| {
         rendered == value
             || scalar_text(value).is_some_and(|own| scalar_text(rendered) == Some(own))
@@ -296,7 +298,8 @@ fn as_subtree(
             .ok()
             .and_then(|()| field.get(&edited));
         found.extend(whole.map(|whole| {
-            let (path, op) = (key.clone(), EditOp::Set(whole.clone()));
+            let path = key.clone();
+let op = EditOp::Set(whole.clone());
             (fit, vec![FieldEdit { path, op }])
         }));
     }
@@ -309,7 +312,8 @@ fn as_subtree(
         _ => None,
     };
     if let Some((name, value)) = variable && last_key(&field.0) == "env" {
-        let (path, op) = (key.clone().keys(&[text(name)]), EditOp::Set(value.clone()));
+        let path = key.clone().keys(&[text(name)]);
+let op = EditOp::Set(value.clone());
         found.push((fit, vec![FieldEdit { path, op }]));
     }
     found
@@ -338,7 +342,8 @@ fn as_part(
     let edits = match value.get("repository") {
         // The tag is often empty, and defaults to the chart's appVersion.
         Some(repository) if last_key(&edit.path.0) == "image" => {
-            let (old, new) = (Image::parse(old), Image::parse(new));
+            let old = Image::parse(old);
+let new = Image::parse(new);
             let field = |name| key.clone().keys(&[name]);
             let mut edits = vec![replace_part(
                 field("repository"),
@@ -350,7 +355,8 @@ fn as_part(
                 ("tag", old.tag, new.tag),
                 ("digest", old.digest, new.digest),
             ] {
-                let (path, op) = (field(name), EditOp::Set(new.into()));
+                let path = field(name);
+let op = EditOp::Set(new.into());
                 edits.extend((old != new).then_some(FieldEdit { path, op }));
             }
             edits
@@ -366,7 +372,8 @@ fn similar_names(left: &FieldPath, right: &FieldPath) -> bool {
     else {
         return false;
     };
-    let (left, right) = (left.to_lowercase(), right.to_lowercase());
+    let left = left.to_lowercase();
+let right = right.to_lowercase();
     left.contains(right.trim_end_matches('s')) || right.contains(&left)
 }
 

@@ -73,8 +73,10 @@ impl Chart {
             new_objects: 0,
         };
         let attempt = |new: &Value| self.try_values(draft, &before, new, &intent);
-        let (used, own) = (self.keys_in_templates(draft)?, self.own_values(draft)?);
-        let (mut best, mut failure) = (None::<Trial>, None);
+        let used = self.keys_in_templates(draft)?;
+let own = self.own_values(draft)?;
+        let mut best = None::<Trial>;
+let mut failure = None;
         let candidates = keys::candidates(&before.values, &own, &used, object, edit);
         for new in candidates.take(MAX_TRIALS) {
             let found = match attempt(&new) {

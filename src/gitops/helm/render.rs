@@ -105,7 +105,9 @@ impl Chart {
             .ok_or_else(|| self.untraceable("it is a Helm chart, and helm is not installed"))?
             .map_err(fails)?;
 
-        let (mut objects, mut templates, mut values) = (Vec::new(), Vec::new(), Value::Null);
+        let mut objects = Vec::new();
+let mut templates = Vec::new();
+let mut values = Value::Null;
         for part in format!("\n{stdout}").split("\n---\n# Source: ") {
             let (source, body) = part.split_once('\n').unwrap_or((part, ""));
             let inside = source.split_once('/').map_or(source, |(_, inside)| inside);

@@ -46,7 +46,8 @@ impl Chart {
         }
         let mut manifest = target.live.as_object()?.clone();
         manifest.shift_remove("status");
-        let (key, live) = (&target.object.key, &target.live["metadata"]);
+        let key = &target.object.key;
+let live = &target.live["metadata"];
         let mut metadata = json!({"name": &*key.name, "namespace": &*key.namespace});
         for field in ["labels", "annotations"] {
             if let Some(value) = live.get(field) {

@@ -23,7 +23,8 @@ pub(super) fn generate(draft: &Draft, kustomization: &Kustomization, objects: &m
         ("secretGenerator", "Secret"),
     ] {
         for (entry, place) in kustomization.get(key) {
-            let (name, behavior) = (text(&entry["name"]), text(&entry["behavior"]));
+            let name = text(&entry["name"]);
+let behavior = text(&entry["behavior"]);
             let is_base = |object: &Traced| kind(&object.value) == kind_of && object.is_named(name);
             let base = if matches!(behavior, "merge" | "replace") { objects.iter().position(is_base) } else { None };
             let index = base.unwrap_or_else(|| {
@@ -34,11 +35,13 @@ pub(super) fn generate(draft: &Draft, kustomization: &Kustomization, objects: &m
             let has_data = kind_of == "ConfigMap";
             // A merge leaves the other fields to its base.
             if !(has_data && base.is_some() && behavior == "merge") {
-                let (path, reason) = (FieldPath::default(), GENERATED);
+                let path = FieldPath::default();
+let reason = GENERATED;
                 object.record(place.clone(), LayerEffect::Fixed { path, reason });
                 if has_data {
                     object.value["data"] = json!({});
-                    let (key, holder) = (None, Holder::Literals);
+                    let key = None;
+let holder = Holder::Literals;
                     object.record(place.key("literals"), LayerEffect::Data { key, holder });
                 }
             }
@@ -64,7 +67,8 @@ fn add_data(object: &mut Traced, pairs: Vec<Pair>) {
     }
     for pair in pairs {
         object.value["data"][&pair.key] = pair.value.into();
-        let (key, holder) = (Some(pair.key), pair.holder);
+        let key = Some(pair.key);
+let holder = pair.holder;
         object.record(pair.place, LayerEffect::Data { key, holder });
     }
 }

@@ -37,7 +37,8 @@ pub(super) fn apply(kustomization: &Kustomization, objects: &mut [Traced]) {
                 if image.name == wanted || before == wanted {
                     let image = image.changed_by(Image::of_entry(entry)).to_string();
                     set(&mut object.value, &path, image.into());
-                    let (path, entry) = (by_merge_key(&path, &object.value), entry.clone());
+                    let path = by_merge_key(&path, &object.value);
+let entry = entry.clone();
                     object.record(
                         place.clone(),
                         LayerEffect::Image {

@@ -230,7 +230,8 @@ pub(in crate::gitops) fn notes(
             .map(|(dir, _)| if dir.is_empty() { "." } else { dir.as_str() })
             .collect();
         if !users.is_empty() {
-            let (file, users) = (&change.file, join_truncated(&users, 5));
+            let file = &change.file;
+let users = join_truncated(&users, 5);
             notes.push(format!(
                 "{file} is shared: the change also reaches {users}."
             ));

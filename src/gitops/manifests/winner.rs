@@ -77,7 +77,8 @@ pub(super) fn find<'a>(
     layers: &'a [Layer],
     path: &FieldPath,
 ) -> (Winner<'a>, &'a [Layer]) {
-    let (rendered_path, path) = (pointer(path, &object.value), &mut path.clone());
+    let rendered_path = pointer(path, &object.value);
+let path = &mut path.clone();
     for (index, Layer { place, effect }) in layers.iter().enumerate().rev() {
         let is_at = |field: &FieldPath| pointer(field, &object.value) == rendered_path;
         let winner = match effect {

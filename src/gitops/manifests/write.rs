@@ -79,7 +79,8 @@ pub(super) fn write(
                 },
                 EditOp::Set(new),
             ) => {
-                let (new, before) = (Image::parse(text(new)), Image::parse(before));
+                let new = Image::parse(text(new));
+let before = Image::parse(before);
                 match kustomize::write_image(draft, &place, entry, before, new)? {
                     None => return Ok(place),
                     Some(image) => (op, layers) = (EditOp::Set(image.into()), below),

@@ -28,9 +28,12 @@ fn through_application(
     application: &Value,
     target: &Target<'_>,
 ) -> Result<Origin, SourceError> {
-    let (sources, id) = (AppSource::all(application), &Identity::of(target));
-    let (mut unrendered, mut has_unopened) = (Vec::new(), false);
-    let (mut searched, mut failures) = (Vec::new(), Vec::new());
+    let sources = AppSource::all(application);
+let id = &Identity::of(target);
+    let mut unrendered = Vec::new();
+let mut has_unopened = false;
+    let mut searched = Vec::new();
+let mut failures = Vec::new();
     for source in sources.iter().rev().filter(|s| !s.is_reference_only()) {
         let opened = open(checkouts, application, source);
         has_unopened |= opened.is_err();
@@ -206,7 +209,8 @@ fn lists_object(draft: &Draft, source: &Manifests, id: &Identity) -> bool {
 
 fn sources_in(draft: &Draft, id: &Identity) -> Result<Vec<Manifests>, SourceError> {
     let files = draft.all_files()?;
-    let (mut sources, mut used) = (Vec::new(), BTreeSet::new());
+    let mut sources = Vec::new();
+let mut used = BTreeSet::new();
     for file in files.iter().filter(|file| kustomize::is_file(file)) {
         let dir = parent(file).to_owned();
         used.extend(Inputs::of(draft, &dir, None).unwrap_or_default().files);

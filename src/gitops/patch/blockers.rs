@@ -14,7 +14,8 @@ pub(in crate::gitops) fn of_files(
     checkout: &Checkout,
     changes: &[FileChange],
 ) -> Result<Vec<String>, GitError> {
-    let (mut blockers, mut files) = (Vec::new(), Vec::new());
+    let mut blockers = Vec::new();
+let mut files = Vec::new();
     for FileChange { file, .. } in changes {
         let dirs = std::iter::successors(Some(parent(file)), |dir| Some(parent(dir)));
         let mut dirs = dirs.take_while(|dir| !dir.is_empty());

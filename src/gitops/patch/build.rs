@@ -189,7 +189,8 @@ fn edit(
     let before = verify::with_live_name(source.render(draft, renderers)?, &id);
     let object = before.object(&id)?;
     let mut edits = proposal.edits.clone();
-    let (mut places, mut new_object) = (Vec::new(), None);
+    let mut places = Vec::new();
+let mut new_object = None;
     let is_rendered = |new: &Value| {
         let mut objects = before.objects.iter();
         objects.any(|old| {
@@ -264,7 +265,8 @@ fn restart_note(
     after: &Rendering,
     derived: &[Derived],
 ) -> Option<String> {
-    let (data, own) = (FieldPath::of(&["data"]), &*target.object.key.name);
+    let data = FieldPath::of(&["data"]);
+let own = &*target.object.key.name;
     let changes_data = edits.iter().any(|edit| edit.path.0.starts_with(&data.0));
     if &*target.object.kind != "ConfigMap" || !changes_data {
         return None;

@@ -104,7 +104,8 @@ pub(in crate::gitops) fn find(
     changed_fields(&FieldPath::default(), old, new, &mut paths);
     let derived = paths.into_iter().filter_map(|path| {
         let value = |object| path.get(object).map(text).unwrap_or_default();
-        let (before, after) = (value(old), value(new));
+        let before = value(old);
+let after = value(new);
         let (holder, name) = holder(&path, old, new)?;
         let change = if is_checksum(holder, name, [before, after], edits) {
             format!("the checksum {name} changes")
@@ -241,7 +242,8 @@ fn is_checksum(holder: Holder, name: &str, values: [&str; 2], edits: &[FieldEdit
 fn is_version(name: &str, value: &str, edits: &[FieldEdit]) -> bool {
     // Charts replace the characters that a label cannot have.
     let plain = |text: &str| text.replace(|c: char| !c.is_ascii_alphanumeric(), "");
-    let (name, value) = (name.to_lowercase(), plain(value.trim_start_matches('v')));
+    let name = name.to_lowercase();
+let value = plain(value.trim_start_matches('v'));
     let sets_it = |edit: &FieldEdit| {
         let path = edit.path.to_string().to_lowercase();
         (path.ends_with("image") || path.contains("version"))

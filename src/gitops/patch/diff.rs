@@ -106,7 +106,8 @@ fn lines(change: &FileChange) -> Vec<Line<'_>> {
     for op in &ops {
         for line in op.iter_changes(&old, &new) {
             let tag = line.tag();
-            let (in_old, in_new) = (tag != ChangeTag::Insert, tag != ChangeTag::Delete);
+            let in_old = tag != ChangeTag::Insert;
+let in_new = tag != ChangeTag::Delete;
             lines.push(Line {
                 tag,
                 text: line.value(),
@@ -140,7 +141,8 @@ fn hunks(lines: &[Line<'_>]) -> Vec<Range<usize>> {
 }
 
 pub(crate) fn diff_of(change: &FileChange) -> String {
-    let (old, new) = (quoted("a", &change.file), quoted("b", &change.file));
+    let old = quoted("a", &change.file);
+let new = quoted("b", &change.file);
     // Git ends a name that has a space with a tab.
     let end = if change.file.contains(' ') { "\t" } else { "" };
     let mut out = format!("diff --git {old} {new}\n");

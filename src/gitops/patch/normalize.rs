@@ -37,7 +37,9 @@ pub(in crate::gitops) fn needed(
     live: &Value,
     rendered: &Value,
 ) -> Result<(Vec<FieldEdit>, Value), SourceError> {
-    let (mut needed, mut result, mut live) = (Vec::new(), rendered.clone(), live.clone());
+    let mut needed = Vec::new();
+let mut result = rendered.clone();
+let mut live = live.clone();
     for edit in edits {
         let path = by_merge_key(&edit.path, &live);
         require_containers(&path, &live, &result)?;

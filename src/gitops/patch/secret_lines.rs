@@ -93,7 +93,8 @@ pub(super) fn secret_lines_among(lines: &[&str], is_wanted: &[bool]) -> Vec<bool
 /// Replaces each image by a plain word, because `external-secrets:v1` reads as a key and its value.
 fn without_images(line: &str) -> String {
     let words = line.split(|c: char| c.is_whitespace() || "\"',={}[]".contains(c));
-    let (mut result, mut previous) = (line.to_owned(), "");
+    let mut result = line.to_owned();
+let mut previous = "";
     for word in words.filter(|word| !matches!(*word, "" | ":")) {
         let has_registry = word
             .split_once('/')
@@ -144,7 +145,8 @@ impl<'a> Document<'a> {
         let mut in_private_key = false;
         let mut flags = Vec::with_capacity(self.lines.len());
         for (index, line) in self.lines.iter().enumerate() {
-            let (depth, content) = (indentation(line).len(), line.trim());
+            let depth = indentation(line).len();
+let content = line.trim();
             block = block.filter(|column| {
                 content.is_empty()
                     || content.starts_with('#')
@@ -165,7 +167,8 @@ impl<'a> Document<'a> {
 
     /// Whether a line has a secret, judging by its text, its key or the name of its variable.
     fn has_value(&self, index: usize) -> bool {
-        let (line, pairs) = (self.lines[index], &self.pairs[index]);
+        let line = self.lines[index];
+let pairs = &self.pairs[index];
         if line == "\n" {
             return false;
         }
@@ -190,7 +193,8 @@ impl<'a> Document<'a> {
     fn names_of_item(&self, index: usize) -> impl Iterator<Item = &str> {
         let column = key_column(self.lines[index]);
         let is_boundary = |other: &usize| {
-            let (line, content) = (self.lines[*other], self.lines[*other].trim());
+            let line = self.lines[*other];
+let content = self.lines[*other].trim();
             indentation(line).len() < column && !content.is_empty() && !content.starts_with('#')
         };
         let start = (0..=index).rev().find(is_boundary).unwrap_or(0);

@@ -87,7 +87,8 @@ impl WholeFile {
         checkouts: &Checkouts,
         application: &Value,
     ) -> Result<(Origin, Option<Traced>), SourceError> {
-        let (mut first, mut failure) = (None, None);
+        let mut first = None;
+let mut failure = None;
         // What a plugin does to a manifest is not known.
         let is_plain = |source: &&AppSource| {
             source.chart().is_none()

@@ -164,7 +164,8 @@ impl Checkouts {
         if let Some(dir) = &self.explicit {
             return Ok(vec![Checkout::open(dir)?]);
         }
-        let (mut checkouts, mut failure) = (Vec::new(), None);
+        let mut checkouts = Vec::new();
+let mut failure = None;
         for (_, dir) in &self.configured {
             match Checkout::open(dir) {
                 Ok(checkout) if checkouts.contains(&checkout) => {}

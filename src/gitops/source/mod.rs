@@ -78,7 +78,9 @@ pub(super) fn write_all(
     id: &Identity,
     edits: &[FieldEdit],
 ) -> Result<Vec<Place>, SourceError> {
-    let (mut places, mut all, mut reason) = (Vec::new(), Vec::new(), None);
+    let mut places = Vec::new();
+let mut all = Vec::new();
+let mut reason = None;
     for edit in edits {
         match source.write(draft, id, edit) {
             Ok(place) => places.push(place),

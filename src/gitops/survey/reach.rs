@@ -117,7 +117,8 @@ struct Check<'a> {
 impl<'a> Check<'a> {
     /// Follows the new objects up to an Application that no other deploys.
     fn chain(&mut self) -> Result<Vec<String>, Reach> {
-        let (objects, manifests) = (self.objects, self.addition.manifests);
+        let objects = self.objects;
+let manifests = self.addition.manifests;
         let mut wanted: Vec<&Declared> = objects
             .iter()
             .filter(|object| manifests.contains(&object.path))
@@ -160,7 +161,8 @@ impl<'a> Check<'a> {
         wanted: &[&Declared],
         passed: &[&Declared],
     ) -> Result<Option<&'a DeclaredApp<'a>>, Reach> {
-        let (mut found, mut failure) = (None::<&'a DeclaredApp<'a>>, None);
+        let mut found = None::<&'a DeclaredApp<'a>>;
+let mut failure = None;
         let is_workload = passed.is_empty();
         for (app, source) in self.candidates(wanted) {
             let is_again =
@@ -265,7 +267,8 @@ dir.is_some_and(|dir| wanted.iter().any(|one| one.trail.first() == Some(&dir)))
         all: &[Value],
         is_workload: bool,
     ) -> Option<String> {
-        let (who, meant) = (described(app.by), self.addition.namespace);
+        let who = described(app.by);
+let meant = self.addition.namespace;
         let mut found = Vec::new();
         for one in wanted {
             // A kustomization above may add a prefix or a suffix.

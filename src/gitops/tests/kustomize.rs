@@ -247,7 +247,8 @@ fn a_component_patches_the_objects_of_its_parent() {
 
 #[test]
 fn images_are_written_as_their_entry_needs() {
-    let (own, base) = ("prod/kustomization.yaml", "base/deployment.yaml");
+    let own = "prod/kustomization.yaml";
+let base = "base/deployment.yaml";
     for (entry, live, new, expected) in [
         (
             "newTag: v2",

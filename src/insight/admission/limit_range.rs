@@ -60,7 +60,8 @@ pub(super) fn with_defaults(ranges: &[Value], pod: &Value) -> Value {
 pub(super) fn total(pod: &Value, list: &str, resource: &str) -> Quantity {
     let amount =
         |container: &Value| quantity(&container["resources"][list][resource]).unwrap_or_default();
-    let (mut sidecars, mut peak) = (Quantity::ZERO, Quantity::ZERO);
+    let mut sidecars = Quantity::ZERO;
+let mut peak = Quantity::ZERO;
     for container in items(&pod["spec"]["initContainers"]) {
         peak = peak.max(sidecars + amount(container));
         if container["restartPolicy"] == "Always" {
@@ -102,7 +103,8 @@ fn broken_bounds(rule: &Value, amount: &dyn Fn(&str, &str) -> Quantity) -> Vec<S
     let mut broken = Vec::new();
     for key in ["min", "max", "maxLimitRequestRatio"] {
         for (resource, value) in rule[key].as_object().into_iter().flatten() {
-            let (request, limit) = (amount("requests", resource), amount("limits", resource));
+            let request = amount("requests", resource);
+let limit = amount("limits", resource);
             let bound = quantity(value).unwrap_or_default();
             let problem = match key {
                 "min" if request < bound => "request below the minimum",

@@ -168,7 +168,8 @@ impl Fields {
                 Privilege::RequiredScc(name.into()),
             );
         }
-        let (spec, path) = (&pod["spec"], FieldPath::of(&["spec"]));
+        let spec = &pod["spec"];
+let path = FieldPath::of(&["spec"]);
         for name in ["Network", "PID", "IPC"] {
             let key = format!("host{name}");
             if spec[&key] == true {
@@ -186,7 +187,8 @@ impl Fields {
         {
             self.add(&path, &["volumes"], Privilege::Volume(source.clone()));
         }
-        let (context, path) = (&spec["securityContext"], path.keys(&["securityContext"]));
+        let context = &spec["securityContext"];
+let path = path.keys(&["securityContext"]);
         if let Some(id) = context["fsGroup"].as_i64() {
             self.add(&path, &["fsGroup"], Privilege::FsGroup(id));
         }
@@ -218,10 +220,8 @@ impl Fields {
                 self.add(&item, &["hostPort"], Privilege::HostPort(number));
             }
         }
-        let (context, path) = (
-            &container["securityContext"],
-            path.clone().keys(&["securityContext"]),
-        );
+        let context = &container["securityContext"];
+let path = path.clone().keys(&["securityContext"]);
         for (key, value, privilege) in [
             ("privileged", true, Privilege::Privileged),
             ("allowPrivilegeEscalation", true, Privilege::Escalation),

@@ -172,7 +172,8 @@ mod tests {
             (["", "50m"], ["50m", "50m"]),
             (["1", "8"], ["1", "8"]),
         ] {
-            let (defaults, ceiling) = (amounts(["100m", "500m"]), Some(Quantity::whole(4)));
+            let defaults = amounts(["100m", "500m"]);
+let ceiling = Some(Quantity::whole(4));
             let found = complete(amounts(existing), defaults, Quantity::ZERO, 4, ceiling);
             assert_eq!(found.map(Some), amounts(expected), "{existing:?}");
         }

@@ -82,7 +82,8 @@ impl AlertIncidents {
 /// Builds the incident of alerts that have one name, the most severe first.
 fn incident(alerts: &[&LinkedAlert]) -> Option<Incident> {
     let first = alerts.first()?;
-    let (name, summary) = (first.alert.name(), first.alert.summary());
+    let name = first.alert.name();
+let summary = first.alert.summary();
     let mut subject = first.reference();
     if alerts.iter().any(|other| other.reference() != subject) {
         subject.key.namespace = Text::new();

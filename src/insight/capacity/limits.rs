@@ -43,7 +43,8 @@ pub(super) fn check_limits(
         .filter(|placement| placement.count > 0 && placement.after.level > Level::Ok)
         .map(|placement| {
             let share = |share: Option<f64>| share.unwrap_or_default() * 100.0;
-            let (cpu, memory) = (&placement.after.cpu, &placement.after.memory);
+            let cpu = &placement.after.cpu;
+let memory = &placement.after.memory;
             format!(
                 "{} would have {:.0}% of its CPU and {:.0}% of its memory requested",
                 placement.after.label,

@@ -44,7 +44,8 @@ pub fn namespaces(inventory: &Inventory) -> Vec<NamespaceUse> {
         let nodes = inventory.nodes.iter();
         nodes.map(|node| node.allocatable.of(resource)).sum()
     };
-    let (cpu, memory) = (allocatable("cpu"), allocatable("memory"));
+    let cpu = allocatable("cpu");
+let memory = allocatable("memory");
     let mut out: Vec<NamespaceUse> = sums
         .into_iter()
         .map(|(name, (totals, used))| NamespaceUse {

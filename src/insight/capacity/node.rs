@@ -235,7 +235,9 @@ pub fn cluster(inventory: &Inventory, profile: &Profile, nodes: &[NodeCapacity])
         ..Cluster::default()
     };
     for node in nodes {
-        let (mut cpu, mut memory, mut pods) = (node.cpu, node.memory, node.pods.max);
+        let mut cpu = node.cpu;
+let mut memory = node.memory;
+let mut pods = node.pods.max;
         if node.unavailable_reason(inventory).is_some() {
             cpu.allocatable = cpu.requested;
             memory.allocatable = memory.requested;

@@ -152,7 +152,8 @@ mod tests {
     fn class_usage_comes_from_the_best_available_source() {
         let mut inventory = inventory();
         let mut profile = Profile::default();
-        let (gib, found) = (1_u64 << 30, first_class(&inventory, &profile));
+        let gib = 1_u64 << 30;
+let found = first_class(&inventory, &profile);
         assert_eq!((found.claims, found.unbound, found.given), (3, 1, 16 * gib));
         assert_eq!((found.modes.as_str(), found.fill), ("RWX", None));
 

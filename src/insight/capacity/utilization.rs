@@ -167,7 +167,8 @@ fn is_running(pod: &Pod, container: &Container) -> bool {
 /// Returns the init container that runs and the sidecars before it, or else the main containers and
 /// all sidecars.
 fn concurrent(pod: &Pod) -> impl Iterator<Item = &Container> {
-    let (init, main) = (&pod.spec.init_containers, &pod.spec.containers);
+    let init = &pod.spec.init_containers;
+let main = &pod.spec.containers;
     let running = init
         .iter()
         .position(|container| !container.is_sidecar() && is_running(pod, container));

@@ -115,10 +115,8 @@ impl Failure {
         live: &BTreeMap<ObjectRef, Value>,
         now: Time,
     ) -> Self {
-        let (objects, is_confirmed) = (
-            involved(inventory, diagnosis, cause),
-            cause.confidence >= confidence::CONFIRMED,
-        );
+        let objects = involved(inventory, diagnosis, cause);
+let is_confirmed = cause.confidence >= confidence::CONFIRMED;
         let evidence = || cause.evidence.iter().filter(|evidence| evidence.supports);
         let has_log = evidence().any(|evidence| evidence.from == Origin::Log);
         // Beside a log, the fields are only leads, such as what the last rollout changed.

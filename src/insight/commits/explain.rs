@@ -285,15 +285,13 @@ impl GitTrace {
         match (&self.commit, &self.gap) {
             (Some(commit), _) => {
                 commit.explain_namespace(cause);
-                let (lines, age) = (
-                    commit.lines(),
-                    crate::text::seconds(
+                let lines = commit.lines();
+let age = crate::text::seconds(
                         now.duration_since(commit.at)
                             .as_secs()
                             .max(0)
                             .unsigned_abs(),
-                    ),
-                );
+                    );
                 let lines = if lines.is_empty() {
                     String::new()
                 } else {
@@ -337,10 +335,8 @@ impl GitTrace {
 
 impl SyncDefect {
     fn explain(&self, cause: &mut Cause, runbooks: &Runbooks) {
-        let (place, is_vague) = (
-            describe(self.place.as_ref()),
-            (self.replaces_cause || VAGUE.contains(&&*cause.id)) && cause.id != self.cause,
-        );
+        let place = describe(self.place.as_ref());
+let is_vague = (self.replaces_cause || VAGUE.contains(&&*cause.id)) && cause.id != self.cause;
         if is_vague && let Some(runbook) = runbooks.get(self.cause) {
             cause.id = runbook.cause.clone();
             cause.runbook = runbook.id.clone();

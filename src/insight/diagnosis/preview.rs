@@ -183,7 +183,8 @@ pub(crate) fn needs(object: &Object) -> Vec<(&'static str, ObjectRef)> {
 
 /// Examines every object of some namespaces that no controller has made.
 pub(crate) fn foresee(case: &DiagnosisInput<'_>, namespaces: &BTreeSet<Text>) -> Vec<Foreseen> {
-    let (memo, mut all) = (Arc::default(), Vec::<Foreseen>::new());
+    let memo = Arc::default();
+let mut all = Vec::<Foreseen>::new();
     let objects = namespaces
         .iter()
         .flat_map(|namespace| case.inventory.objects_in(Some(namespace)));
@@ -302,9 +303,10 @@ for address in addresses::in_spec(&pod.spec)
 }
 
 fn described(cx: &Context<'_>, subject: &Object, finding: &Finding) -> Option<Foreseen> {
-    let (cause, fact) = (&*finding.runbook, |name: &str| {
+    let cause = &*finding.runbook;
+let fact = |name: &str| {
         finding.facts.get(name).map_or("", String::as_str)
-    });
+    };
     if [
         causes::BACKEND_SERVICE_MISSING,
         causes::WEBHOOK_WITHOUT_SERVICE,

@@ -88,7 +88,8 @@ fn probe_ports(cx: &Context<'_>, finding: &Finding) -> Option<Vec<(i32, String)>
         causes::STARTUP_PROBE_PORT => "startup",
         _ => return None,
     };
-    let (namespace, name) = (&finding.object.key.namespace, finding.facts.get("pod")?);
+    let namespace = &finding.object.key.namespace;
+let name = finding.facts.get("pod")?;
     let pod = cx.inventory().pods.find(namespace, name)?;
     let container = pod.spec.container(finding.facts.get("container")?)?;
     Some(probe_failures::candidate_ports(cx, pod, container, probe))

@@ -43,7 +43,8 @@ fn of_pod(case: &DiagnosisInput<'_>, pod: &Pod) -> Vec<String> {
             true => "has a ready pod",
             false => "came before it",
         };
-        let (new, old) = (rollout.number, rollout.baseline);
+        let new = rollout.number;
+let old = rollout.baseline;
         let label = format!("revision {new} compared with revision {old}, which {state}");
         lines.extend(labelled(&label, &rollout.differences));
     }

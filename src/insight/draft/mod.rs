@@ -276,7 +276,8 @@ fn free_id(title: &str, is_taken: impl Fn(&str) -> bool) -> String {
         .chain(words.take(ID_WORDS))
         .collect();
     let stem = words.join("-").to_ascii_lowercase();
-    let (mut id, mut number) = (stem.clone(), 1);
+    let mut id = stem.clone();
+let mut number = 1;
     while is_taken(&id) {
         number += 1;
         id = format!("{stem}-{number}");

@@ -60,7 +60,8 @@ impl Collector {
         let others = histories(input.inventory, related).flat_map(|(found, _)| of(&found.object));
         all.extend(others.filter(|change| !change.kind.is_symptom()));
         let describe = |change: TimedChange| {
-            let (kind, object) = (change.kind.word(), change.object.short());
+            let kind = change.kind.word();
+let object = change.object.short();
             let text = format!("{:.0} {kind} {object}: {}", change.at, change.what);
             (text, CHANGE + u8::from(change.kind.is_symptom()))
         };

@@ -131,7 +131,8 @@ impl Draft {
             order.reverse();
         }
         order.compact_sort_by_key(|at| self.lines[*at].rank);
-        let (mut kept, mut room) = (vec![false; self.lines.len()], allowance);
+        let mut kept = vec![false; self.lines.len()];
+let mut room = allowance;
         for at in order {
             let chain = std::iter::successors(Some(at), |at| self.lines[*at].parent);
             let needed: Vec<usize> = chain.take_while(|at| !kept[*at]).collect();

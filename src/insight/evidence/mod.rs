@@ -153,7 +153,8 @@ impl Collector {
         related: &[Related],
         actions: &[TimedChange],
     ) -> Vec<Draft> {
-        let (inventory, diagnosis) = (input.inventory, &self.diagnosis);
+        let inventory = input.inventory;
+let diagnosis = &self.diagnosis;
         let mut drafts = findings::diagnosis(inventory, diagnosis);
         drafts.extend(self.objects(input, related));
         let histories = changes::histories(inventory, related);

@@ -29,14 +29,14 @@ impl Collector {
     /// Returns the drafts of each object.
     pub(super) fn objects(&self, input: &DiagnosisInput<'_>, related: &[Related]) -> Vec<Draft> {
         let inventory = input.inventory;
-        let (mut drafts, mut summaries, mut writes) = (Vec::new(), Vec::new(), Vec::new());
+        let mut drafts = Vec::new();
+let mut summaries = Vec::new();
+let mut writes = Vec::new();
         let quoted = self.quoted_words();
         let is_quoted = |line: &str| words(line).any(|word| quoted.contains(word));
         for found in related {
-            let (body, object) = (
-                self.manifest(&found.object),
-                inventory.object(&found.object),
-            );
+            let body = self.manifest(&found.object);
+let object = inventory.object(&found.object);
             let is_routine = |object: &&Object| self.is_routine(inventory, object, related);
             let routine = object.as_ref().filter(is_routine);
             let summary = |body| manifest::summary(&found.object, body);
@@ -102,9 +102,11 @@ impl Collector {
 
     /// Whether an object has nothing wrong, or only repeats the template of a workload that is shown.
     fn is_routine(&self, inventory: &Inventory, object: &Object, related: &[Related]) -> bool {
-        let (own, subject) = (object.reference(), &self.diagnosis.subject);
+        let own = object.reference();
+let subject = &self.diagnosis.subject;
         let owner = |child: &ObjectRef| {
-            let (child, namespace) = (inventory.object(child)?, &own.key.namespace);
+            let child = inventory.object(child)?;
+let namespace = &own.key.namespace;
             Some(inventory.owner_reference(child.meta().controller()?, namespace))
         };
         let is_shown = |owner: ObjectRef| {

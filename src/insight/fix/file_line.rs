@@ -89,7 +89,7 @@ fn change<'t>(
         _ => part.to_owned(),
     };
     let parts: Vec<String> = new.unwrap_or_default().lines().map(shift).collect();
-    if let ([only], Some(new)) = (&parts[..], new)
+    if let [only] = &parts[..] && let Some(new) = new
         && *only == format!("{}{}", indentation(present), new.trim())
         && file.matches(old).count() == 1
     {

@@ -389,7 +389,8 @@ fn with_revert(
             before: old,
             after: new,
         } = versions.map(|objects| path.get(objects.get(object)?));
-        let (name, is_pvc) = (label(object), object.kind == Kind::Claim.as_str());
+        let name = label(object);
+let is_pvc = object.kind == Kind::Claim.as_str();
         let note = match (&path.key_names()[..], old, new) {
             ([], None, Some(added)) => {
                 let is_safe = REMOVABLE.contains(&&*object.kind) && added["metadata"]["finalizers"].is_null();

@@ -62,7 +62,8 @@ fn lines(contents: &str) -> Vec<Line<'_>> {
     let mut lines: Vec<Line<'_>> = Vec::new();
     // The indentation and the position in `lines` of each open block.
     let mut blocks: Vec<(usize, usize)> = Vec::new();
-    let (mut section, mut offset) = (None, 0);
+    let mut section = None;
+let mut offset = 0;
     for text in contents.split_inclusive('\n') {
         offset += text.len();
         let code = text.trim_start();

@@ -93,7 +93,8 @@ impl Target {
         let Some(owner) = controller.or(owners.first()) else {
             return Ok(Self { object, manifest });
         };
-        let (kind, name) = (text(&owner["kind"]), text(&owner["name"]));
+        let kind = text(&owner["kind"]);
+let name = text(&owner["name"]);
         Err(match kind {
             "Node" => NoFix::NotInGit {
                 place: format!("on node {name}"),
@@ -141,7 +142,8 @@ impl Target {
     ) -> Proposal {
         let is_immutable = matches!(&*self.object.kind, "Pod" | "Job");
         let note = is_immutable.then(|| {
-            let (kind, name) = (&self.object.kind, self.name());
+            let kind = &self.object.kind;
+let name = self.name();
             format!("Most of a {kind}'s spec is immutable: delete {name} so that it is recreated.")
         });
         Proposal {

@@ -52,7 +52,8 @@ impl StopHook {
 
     /// The hook for an existing mount, unless its spec does not show where its uploads wait.
     pub(crate) fn of(spec: &PodSpec, mount: &FuseMount<'_>) -> Option<Self> {
-        let (command, container) = (mount.command.as_ref()?, mount.container);
+        let command = mount.command.as_ref()?;
+let container = mount.container;
         let directory = &command.directory;
         let mut variables = container.env.iter();
         let variable = variables.find(|variable| variable.name == "RCLONE_VFS_CACHE_MODE");

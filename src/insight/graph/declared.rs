@@ -26,7 +26,8 @@ impl Graph<'_> {
     /// Returns the targets of a relation. For [`Owns`] they are the sources, as an object names its
     /// owners.
     pub(super) fn declared(&self, object: &Object, relation: Relation) -> Vec<ObjectRef> {
-        let (inventory, meta) = (self.inventory, object.meta());
+        let inventory = self.inventory;
+let meta = object.meta();
         let namespace = meta.namespace();
         let at = |kind: &str, name: &str| self.locate(kind, namespace, name);
         let known = |kind: Kind, name: &Text| at(kind.as_str(), name);

@@ -90,7 +90,8 @@ impl Graph<'_> {
 
     /// Returns the neighbours that selectors, or objects in between, lead to.
     fn by_kind(&self, object: &Object) -> Vec<Neighbour> {
-        let (inventory, namespace) = (self.inventory, object.meta().namespace());
+        let inventory = self.inventory;
+let namespace = object.meta().namespace();
         let selecting = |labels: &Labels| {
             let services = inventory.services.in_namespace(namespace);
             let services =
@@ -131,7 +132,8 @@ impl Graph<'_> {
         let uid = object
             .map(|object| &object.meta().uid)
             .filter(|uid| !uid.is_empty());
-        let (mut found, mut owned) = (Vec::new(), Vec::new());
+        let mut found = Vec::new();
+let mut owned = Vec::new();
         for other in self.inventory.objects_in(scope(target)) {
             if other
                 .meta()

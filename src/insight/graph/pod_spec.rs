@@ -34,7 +34,8 @@ pub(crate) fn spec_of(object: &Object) -> Option<&PodSpec> {
 
 /// Returns the relation, kind, name and need of each object that a spec names.
 pub(super) fn uses(spec: &PodSpec) -> Vec<(Relation, &'static str, &str, Need)> {
-    let (mut named, mut mounted) = (Vec::new(), Vec::new());
+    let mut named = Vec::new();
+let mut mounted = Vec::new();
     for container in spec.all_containers() {
         named.extend(container.env.iter().filter_map(|env| match &env.value {
             EnvValue::ConfigMap(name, _, optional) => Some((RefersTo, CONFIG_MAP, name, *optional)),

@@ -108,7 +108,8 @@ fn every_relation_is_walked_in_both_directions() {
         (PVC, MadeFrom, "StatefulSet/shop/db"),
         ("StatefulSet/shop/db", DeployedBy, "Application/argocd/shop"),
     ] {
-        let (source, target) = (at(source), at(target));
+        let source = at(source);
+let target = at(target);
         assert!(
             graph.targets(&source, relation).contains(&target),
             "{source} to {target}"
@@ -145,7 +146,8 @@ fn evidence_reaches_what_is_called_and_not_what_shares_a_class() {
 /// Returns whether the result of a rule stays valid when a Service, and when a log, in `books` changes.
 fn outlasts_changes(rule: impl Fn(&DiagnosisInput<'_>, &Graph<'_>) -> bool) -> [bool; 2] {
     [true, false].map(|is_service| {
-        let (mut dump, indexes) = (cluster(), Arc::default());
+        let mut dump = cluster();
+let indexes = Arc::default();
         let stamp = with_case(&dump, |case| {
             let recording = Recording::new(case);
             let run = |case: &DiagnosisInput<'_>| {

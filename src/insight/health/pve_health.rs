@@ -146,7 +146,8 @@ pub(crate) fn components(state: &PveState, node: &str, profile: &Profile) -> Vec
         shows_in_storage: false,
     });
     let level = |fill: Option<Fill>| {
-        let (warning, critical) = (bounds.storage_warning, bounds.storage_critical);
+        let warning = bounds.storage_warning;
+let critical = bounds.storage_critical;
         fill.map(|fill| Level::of(Some(fill.share()), warning, critical))
     };
     let thin_pools = found(&host.thin_pools).iter().map(|pool| {

@@ -297,7 +297,9 @@ fn own_status(object: &Custom, now: Time) -> Status {
             .conditions
             .iter()
             .any(|condition| condition.reason == "RollingOut");
-    let (mut problems, mut progressing, mut healthy) = (Vec::new(), is_rolling_out, false);
+    let mut problems = Vec::new();
+let mut progressing = is_rolling_out;
+let mut healthy = false;
     for condition in conditions(object) {
         let verdict = match condition.verdict() {
             Verdict::Bad if is_rolling_out && POSITIVE.contains(&condition.kind) => {

@@ -90,7 +90,8 @@ pub(crate) fn job(inventory: &Inventory, job: &Job) -> bool {
     else {
         return false;
     };
-    let (namespace, created) = (job.meta.namespace(), job.meta.created.time());
+    let namespace = job.meta.namespace();
+let created = job.meta.created.time();
     let succeeded = inventory
         .cron_jobs
         .find(namespace, &owner.name)

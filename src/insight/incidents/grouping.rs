@@ -71,7 +71,8 @@ impl<'a> IncidentBuilder<'a> {
 
     /// Creates an incident for a symptom whose cause is unknown.
     pub(super) fn add_unexplained(&mut self, symptom: &Symptom) {
-        let (object, cause) = (&symptom.object, Text::from(UNEXPLAINED));
+        let object = &symptom.object;
+let cause = Text::from(UNEXPLAINED);
         let incident = Incident {
             id: format!("{}:{}", object.short(), symptom.what).into(),
             severity: severity(symptom),
@@ -453,7 +454,8 @@ fn severity(symptom: &Symptom) -> Severity {
 
 /// The name of an object at the start of a title.
 fn label(object: &ObjectRef) -> String {
-    let (location, name) = (&object.key.namespace, &object.key.name);
+    let location = &object.key.namespace;
+let name = &object.key.name;
     match &*object.kind {
         "Application" => format!("{name}:"),
         "Node" => format!("node {name}:"),

@@ -18,7 +18,8 @@ const CONFIG_MAPS: [&str; 2] = ["kube-root-ca.crt", "openshift-service-ca.crt"];
 /// another object.
 pub(super) fn is_created_by_platform(cx: &PolicyContext<'_>, object: &Object) -> bool {
     let meta = object.meta();
-    let (namespace, name) = (&*meta.key.namespace, &*meta.key.name);
+    let namespace = &*meta.key.namespace;
+let name = &*meta.key.name;
     if has_word(TRANSIENT_KINDS, object.kind()) || meta.carries_machine() {
         return true;
     }

@@ -111,7 +111,7 @@ impl<'a> PolicyWorkload<'a> {
         mut change: Value,
     ) -> String {
         let mut entry = json!({"name": &*container.name});
-        if let (Some(fields), Some(into)) = (change.as_object_mut(), entry.as_object_mut()) {
+        if let Some(fields) = change.as_object_mut() && let Some(into) = entry.as_object_mut() {
             into.append(fields);
         }
         self.patch_pod_spec(json!({container_kind.field(): [entry]}))
@@ -137,7 +137,8 @@ pub(super) fn workloads<'a>(
     let mut all = replicated_workloads(inventory, &in_scope);
     all.extend(job_workloads(inventory, &in_scope));
     for workload in &mut all {
-        let (namespace, name) = (&workload.meta.key.namespace, &workload.meta.key.name);
+        let namespace = &workload.meta.key.namespace;
+let name = &workload.meta.key.name;
         let own = pods.remove(&(namespace.clone(), workload.kind, name.clone()));
         workload.pods = own.unwrap_or_default();
     }

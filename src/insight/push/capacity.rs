@@ -56,7 +56,8 @@ let mut pod = pod_of(object)?;
         ..PodSpec::clone(&pod.spec)
     });
     let snapshot = Snapshot::new(live);
-    let (mut simulation, replica) = (Simulation::new(&snapshot), snapshot.incoming(&pod));
+    let mut simulation = Simulation::new(&snapshot);
+let replica = snapshot.incoming(&pod);
     for old in live
         .pods
         .in_namespace(workload.meta.namespace())

@@ -325,7 +325,8 @@ pub(crate) fn shared_objects(syncs: &Syncs, inventory: &Inventory) -> Vec<Object
     for change in syncs.changed().filter(|changed| {
         changed.before.is_null() && changed.sync.is_here && !changed.sync.is_live && hook(changed.after).is_empty()
     }) {
-        let (object, own) = (change.object(), name(&change.sync.app));
+        let object = change.object();
+let own = name(&change.sync.app);
         let rendered = syncs
             .all
             .iter()

@@ -123,7 +123,8 @@ impl<'a> Changed<'a> {
             .split(|c: char| !c.is_alphanumeric() && !"-_".contains(c))
             .collect();
         let score = |(path, value): &(FieldPath, &Value)| {
-            let (keys, text) = (path.key_names(), printed(value));
+            let keys = path.key_names();
+let text = printed(value);
             let is_named = |key: &&str| key.len() > 4 && words.contains(key);
             let has_value = text.len() > 1
                 && keys.len() > 1

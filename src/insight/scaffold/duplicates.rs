@@ -36,7 +36,8 @@ pub(super) fn refuse(
 ) -> Result<(), ScaffoldError> {
     let mut found = Vec::new();
     for object in objects {
-        let (kind, name) = (text(&object["kind"]), text(&object["metadata"]["name"]));
+        let kind = text(&object["kind"]);
+let name = text(&object["metadata"]["name"]);
         let namespace = object["metadata"]["namespace"].as_str();
         let namespace = namespace.unwrap_or(default_namespace);
         let group = group_of(text(&object["apiVersion"]));

@@ -32,7 +32,8 @@ const CLUSTER_SCOPED: [&str; 20] = [
 /// Describes the kind of an object: from a CRD among `objects` or in the checkout, otherwise from the
 /// cluster, otherwise from its name.
 pub(super) fn of(site: Site<'_>, objects: &[Value], object: &Value) -> ApiKind {
-    let (kind, group) = (text(&object["kind"]), group_of(text(&object["apiVersion"])));
+    let kind = text(&object["kind"]);
+let group = group_of(text(&object["apiVersion"]));
     let mut found = ApiKind::guessed(kind, group);
     let declared = site.checkout.iter().map(|object| &object.manifest);
     let mut specs = objects.iter().chain(declared).map(|object| &object["spec"]);

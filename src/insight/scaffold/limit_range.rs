@@ -97,7 +97,8 @@ fn live<'a>(site: Site<'a>, namespace: &str) -> Option<Existing<'a>> {
 impl Existing<'_> {
     /// Returns a note for each resource for which it rejects a container of this size.
     fn rejections(&self, size: &Footprint) -> Vec<String> {
-        let (requests, limits) = ([size.cpu, size.memory], resources::limits(size));
+        let requests = [size.cpu, size.memory];
+let limits = resources::limits(size);
         let notes = RESOURCES.iter().enumerate().filter_map(|(index, resource)| {
             let reason = match self.bounds[index] {
                 [Some(min), _] if requests[index] < min => "request is below the minimum",

@@ -58,7 +58,8 @@ impl OperatorOptions {
         }
         for pair in &self.set {
             if !pair.contains('=') || pair.contains(char::is_control) {
-                let (origin, expected) = ("--set", "KEY=VALUE on one line");
+                let origin = "--set";
+let expected = "KEY=VALUE on one line";
                 return Err(ScaffoldError::Invalid { origin, expected });
             }
         }
@@ -230,7 +231,8 @@ impl Hydration<'_> {
 
 /// Whether a rendered object may be written to Git. Adds notes on what the user must do about it.
 fn review(site: Site<'_>, object: &Value, notes: &mut Vec<String>) -> Result<bool, ScaffoldError> {
-    let (kind, name) = (text(&object["kind"]), text(&object["metadata"]["name"]));
+    let kind = text(&object["kind"]);
+let name = text(&object["metadata"]["name"]);
     let mut values = Vec::new();
     match kind {
         // Its schema can quote an example of a key.

@@ -133,7 +133,8 @@ impl<'a> Missing<'a> {
         if !self.needs_admin() {
             return Ok(());
         }
-        let (mut roles, mut granted) = (Vec::new(), Vec::new());
+        let mut roles = Vec::new();
+let mut granted = Vec::new();
         for (namespace, rules) in &self.beyond {
             let (kind, place) = match *namespace {
                 "" => ("ClusterRole", "cluster-wide".to_owned()),

@@ -46,7 +46,8 @@ pub(super) fn of_container(size: &Footprint) -> Value {
 /// Returns the size of a pod with one container of `main` and `count` of `sidecar`.
 pub(super) fn of_pod(main: &Footprint, sidecar: &Footprint, count: usize) -> Footprint {
     let total = |main: Quantity, each: Quantity| main + std::iter::repeat_n(each, count).sum();
-    let ([cpu, memory], [sidecar_cpu, sidecar_memory]) = (limits(main), limits(sidecar));
+    let [cpu, memory] = limits(main);
+let [sidecar_cpu, sidecar_memory] = limits(sidecar);
     Footprint {
         name: if count == 0 {
             main.name.clone()

@@ -77,7 +77,7 @@ impl Disk {
             Usage::Replicas => Some("several replicas share the volume"),
             Usage::VmDisk => Some("a VM needs shared storage for live migration"),
         };
-        if let (Some(reason), Some(class)) = (needs_sharing, effective)
+        if let Some(reason) = needs_sharing && let Some(class) = effective
             && (found == Some("local") || is_local_class(site.inventory, site.profile, class))
         {
             return Err(ScaffoldError::LocalStorage(reason, class.to_owned()));

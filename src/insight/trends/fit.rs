@@ -108,7 +108,8 @@ fn steady(points: &[Point]) -> Option<TrendLine> {
             .iter()
             .map(|point| point.value + rate * (last.at - point.at))
     };
-    let (low, high) = (quantile(at_end(), 0.1), quantile(at_end(), 0.9));
+    let low = quantile(at_end(), 0.1);
+let high = quantile(at_end(), 0.9);
     let scatter = high - low;
     let margin = scatter.max(growth / 50.0);
     let quarter =
@@ -137,7 +138,8 @@ fn is_level(points: &[Point], capacity: f64) -> bool {
 fn without_spikes(points: &[Point]) -> Vec<Point> {
     let mut smooth = points.to_vec();
     for (point, around) in smooth.iter_mut().skip(1).zip(points.windows(3)) {
-        let (before, after) = (around[0].value, around[2].value);
+        let before = around[0].value;
+let after = around[2].value;
         point.value = point.value.clamp(before.min(after), before.max(after));
     }
     smooth
@@ -160,7 +162,8 @@ fn without_jumps(mut points: Vec<Point>) -> Vec<Point> {
     if jumps.len() > 2 || drops > 1 {
         return points;
     }
-    let (mut start, gap) = (0, interval(&points) * 3.0);
+    let mut start = 0;
+let gap = interval(&points) * 3.0;
     for (at, change) in jumps {
         if change < -range / 5.0 {
             start = at;
@@ -320,7 +323,8 @@ mod tests {
     fn noisy_lines_with_gaps_get_the_right_date() {
         for seed in 0..500 {
             let mut random = fastrand::Rng::with_seed(seed);
-            let (rate, days) = (0.5 + random.f64() * 3.0, 2.0 + random.f64() * 18.0);
+            let rate = 0.5 + random.f64() * 3.0;
+let days = 2.0 + random.f64() * 18.0;
             let noise = random.f64() * rate / 8.0;
             let line = |day: f64| 100.0 + rate * (day - days) + noise * (random.f64() - 0.5);
             let mut points = hourly(7.0, line);
@@ -339,8 +343,10 @@ mod tests {
     fn noise_and_repeated_teeth_never_get_a_date() {
         for seed in 0..2000 {
             let mut random = fastrand::Rng::with_seed(seed);
-            let (period, phase) = (0.05 + random.f64() * 3.0, random.f64() * 3.0);
-            let (height, noise) = (random.f64() * 30.0, random.f64().powi(4) * 10.0);
+            let period = 0.05 + random.f64() * 3.0;
+let phase = random.f64() * 3.0;
+            let height = random.f64() * 30.0;
+let noise = random.f64().powi(4) * 10.0;
             let used = |day: f64| 55.0 + height * tooth(day + phase, period) + noise * random.f64();
             assert_eq!(days_left(of(hourly(7.0, used))), None, "seed {seed}");
         }

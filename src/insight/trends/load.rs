@@ -33,11 +33,9 @@ pub(crate) fn node_load(
     cells: usize,
     now: Time,
 ) -> Option<NodeLoad> {
-    let (name, log, end) = (
-        node.meta.name(),
-        inventory.usage_log(),
-        now.as_second() as f64,
-    );
+    let name = node.meta.name();
+let log = inventory.usage_log();
+let end = now.as_second() as f64;
     let history = inventory.monitoring().history.as_ref();
     let prometheus = history
         .zip(log.history_nodes_since)

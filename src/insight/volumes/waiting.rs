@@ -143,7 +143,9 @@ Self::of(inventory, deleter, now)
 
     fn of(inventory: &'a Inventory, deleter: Deleter<'a>, now: Time) -> Option<Self> {
         let refusals = refusals(deleter);
-        let (mut to_keep, mut kept, place) = (Vec::new(), Vec::new(), deleter.place());
+        let mut to_keep = Vec::new();
+let mut kept = Vec::new();
+let place = deleter.place();
         for namespace in namespaces(deleter) {
             for pvc in inventory.claims.in_namespace(namespace) {
                 let Some(pv) = guarded_volume(inventory, pvc) else {
@@ -355,10 +357,8 @@ fn removes(deleter: Deleter<'_>, kind: &str, meta: &Meta) -> bool {
         }
         Deleter::Namespace(_) | Deleter::Collector(_) => return false,
     };
-    let (policy, live) = (
-        SyncPolicy::for_app(app, step),
-        ObjectOptions::from_meta(kind, meta),
-    );
+    let policy = SyncPolicy::for_app(app, step);
+let live = ObjectOptions::from_meta(kind, meta);
     fate(&policy, Some(&live), Desired::Removed).may_delete_when_confirmed()
 }
 

@@ -22,7 +22,8 @@ impl Inventory {
     /// Returns why the live sources may have objects of a kind that the inventory lacks, apart from
     /// a Kubernetes permission. For the kinds of Proxmox VE, `place` may name an installation.
     pub(crate) fn why_incomplete(&self, kind: &str, place: Option<&str>) -> Option<String> {
-        let (is_proxmox, is_app) = (is_proxmox_kind(kind), kind == Kind::App.as_str());
+        let is_proxmox = is_proxmox_kind(kind);
+let is_app = kind == Kind::App.as_str();
         let is_selected = |name: &Text| is_proxmox && place.is_none_or(|place| name == place);
         let record = self.read_record();
         let mut entries = record.unanswered.iter();

@@ -201,7 +201,8 @@ mod tests {
         for kind in Kind::ALL {
             inventory.apply(Update::Freshness(*kind, Freshness::Live(Time::UNIX_EPOCH)));
         }
-        let (why, retry) = (Text::from("503"), None);
+        let why = Text::from("503");
+let retry = None;
         for (freshness, expected) in [
             (Freshness::Forbidden(Denial::default()), ""),
             (Freshness::NotInstalled, ""),

@@ -81,7 +81,8 @@ impl Inventory {
         let history = self.monitoring.history.as_ref();
         let prometheus = history.and_then(|history| {
             let fill = history.volumes.get(key)?;
-            let (bytes, at) = (fill.capacity, fill.used.last()?.at);
+            let bytes = fill.capacity;
+let at = fill.used.last()?.at;
             Some(Size { bytes, at })
         });
         if kubelet.is_some() || prometheus.is_some() {

@@ -168,7 +168,8 @@ fn comparison_status(world: &World, app: &Value, place: &ObjectKey) -> Value {
     let Some(commit) = world.git.commit(place, None) else {
         return json!({});
     };
-    let (mut resources, mut missing) = (Vec::new(), false);
+    let mut resources = Vec::new();
+let mut missing = false;
     for item in commit.items.iter() {
         let (kind, namespace, name) = item.key();
         let mut entry = item.entry.clone();

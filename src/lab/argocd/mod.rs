@@ -220,10 +220,8 @@ fn get_subresource(request: &ArgoRequest, app: &Value, part: &str) -> Option<Res
 
 fn get(request: &ArgoRequest, mut app: Value) -> Response {
     if !request.param("refresh").is_empty() {
-        let (namespace, name) = (
-            application::metadata_field(&app, "namespace"),
-            application::metadata_field(&app, "name"),
-        );
+        let namespace = application::metadata_field(&app, "namespace");
+let name = application::metadata_field(&app, "name");
         controller::refresh(&request.lab.world, &app, jiff::Timestamp::now());
         app = request
             .lab
@@ -242,11 +240,9 @@ fn list(request: &ArgoRequest) -> Response {
         );
         return ArgoError::new(500, 2, message).into_response();
     }
-    let (namespace, name, repo) = (
-        request.param("appNamespace"),
-        request.param("name"),
-        request.param("repo"),
-    );
+    let namespace = request.param("appNamespace");
+let name = request.param("name");
+let repo = request.param("repo");
     let fields = request.param("fields");
     let items: Vec<Value> = request
         .applications()

@@ -106,7 +106,9 @@ pub(super) fn with_health(world: &World, app: &Value) -> Value {
         if let Some(health) = super::tree::health(resource, found.as_ref()) {
             if health["status"] == "Degraded" && caused.is_none() {
                 let group = text("group");
-                let (kind, namespace, name) = (text("kind"), text("namespace"), text("name"));
+                let kind = text("kind");
+let namespace = text("namespace");
+let name = text("name");
                 caused = Some(format!("Caused by {group}/{kind}:{namespace}/{name}"));
             }
             resource["health"] = health;

@@ -45,14 +45,16 @@ pub(super) fn next(state: &Value, outcome: &mut SyncOutcome, now: Timestamp) -> 
     if !is_refused(&outcome.message) {
         return None;
     }
-    let (operation, done) = (&state["operation"], count(state));
+    let operation = &state["operation"];
+let done = count(state);
     if (0..=done).contains(&operation["retry"]["limit"].as_i64().unwrap_or(0)) {
         if done > 0 {
             outcome.message = format!("{} (retried {done} times).", outcome.message);
         }
         return None;
     }
-    let (retry, mut state) = (done + 1, state.clone());
+    let retry = done + 1;
+let mut state = state.clone();
     let at = (now + pause(&state, retry)).strftime("%-I:%M%p");
     state["message"] = json!(format!(
         "{}. Retrying attempt #{retry} at {at}.",
@@ -68,7 +70,8 @@ pub(super) fn next(state: &Value, outcome: &mut SyncOutcome, now: Timestamp) -> 
 /// Returns the condition with which auto-sync declines to try the same commit again.
 pub(super) fn given_up(app: &Value, sync: &Value) -> Option<Value> {
     let state = &app["status"]["operationState"];
-    let (message, revision) = (text(state, "/message"), text(state, "/syncResult/revision"));
+    let message = text(state, "/message");
+let revision = text(state, "/syncResult/revision");
     let is_given_up = state["phase"] == "Failed"
         && is_refused(message)
         && sync["status"] == "OutOfSync"

@@ -37,9 +37,8 @@ fn health_of(object: &Value) -> Option<Value> {
     let kind = str_field(object, "kind");
     let status = &object["status"];
     let number = |value: &Value| value.as_i64().unwrap_or(0);
-    let (name, health) = (
-        object["metadata"]["name"].as_str().unwrap_or_default(),
-        match kind {
+    let name = object["metadata"]["name"].as_str().unwrap_or_default();
+let health = match kind {
             "Deployment" | "StatefulSet" | "ReplicaSet" => {
                 if number(&status["readyReplicas"]) >= number(&object["spec"]["replicas"]) {
                     "Healthy"
@@ -62,8 +61,7 @@ fn health_of(object: &Value) -> Option<Value> {
             "PersistentVolumeClaim" | "Ingress" => "Progressing",
             "VirtualMachine" if status["printableStatus"] == "Running" => "Healthy",
             _ => return None,
-        },
-    );
+        };
     let mut out = json!({"status": health});
     if health == "Degraded" && kind == "Deployment" {
         out["message"] = json!(format!(
@@ -130,11 +128,9 @@ pub(super) fn resource_tree(world: &World, app: &Value) -> Value {
     let mut nodes = Vec::new();
     let mut parents = Vec::new();
     for resource in app["status"]["resources"].as_array().into_iter().flatten() {
-        let (kind, namespace, name) = (
-            str_field(resource, "kind"),
-            str_field(resource, "namespace"),
-            str_field(resource, "name"),
-        );
+        let kind = str_field(resource, "kind");
+let namespace = str_field(resource, "namespace");
+let name = str_field(resource, "name");
         match world.find(kind, namespace, name) {
             Some(object) => {
                 nodes.push(node(&object, str_field(resource, "group"), &Value::Null));
@@ -214,7 +210,8 @@ pub(super) fn managed_resources(world: &World, app: &Value, request: &ArgoReques
 /// Returns the manifests of a revision, each as a JSON string. Without `noCache`, the branch
 /// resolves to the commit that was last fetched.
 pub(super) fn manifests(request: &ArgoRequest, app: &Value) -> Result<Value, ArgoError> {
-    let (git, place) = (&request.lab.world.git, app_key(app));
+    let git = &request.lab.world.git;
+let place = app_key(app);
     let Some(head) = git.head(&place) else {
         return Ok(json!({}));
     };
@@ -233,7 +230,8 @@ pub(super) fn manifests(request: &ArgoRequest, app: &Value) -> Result<Value, Arg
     let all = commit.items.iter().map(|item| {
         let mut manifest = item.manifest.clone();
         let (kind, ..) = item.key();
-        let (group, version) = (str_field(&item.entry, "group"), version(kind));
+        let group = str_field(&item.entry, "group");
+let version = version(kind);
         manifest["apiVersion"] = json!(format!("{group}/{version}").trim_start_matches('/'));
         json!(manifest.to_string())
     });

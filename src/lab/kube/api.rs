@@ -305,10 +305,8 @@ fn projects(lab: &Lab, role: Role, name: Option<&str>, accept: &str) -> Response
     }
     let meta = json!({"resourceVersion": lab.world.version().to_string()});
     if accept.contains("as=Table") {
-        let (rows, now) = (
-            items.iter().map(Cow::Borrowed),
-            jiff::Timestamp::now().as_second(),
-        );
+        let rows = items.iter().map(Cow::Borrowed);
+let now = jiff::Timestamp::now().as_second();
         let body = table::encode(&discovery::PROJECTS, rows, "Metadata", &meta, now);
         return response::encoded_response(StatusCode::OK, Encoding::Json, body);
     }

@@ -13,7 +13,8 @@ pub(crate) fn labels(selector: &str, object: &Value) -> bool {
 /// Splits at commas outside parentheses.
 fn split(selector: &str) -> Vec<String> {
     let mut out = Vec::new();
-    let (mut depth, mut term) = (0, String::new());
+    let mut depth = 0;
+let mut term = String::new();
     for c in selector.chars() {
         match c {
             '(' => depth += 1,

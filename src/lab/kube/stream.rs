@@ -83,7 +83,8 @@ fn page(
 ) -> (Vec<Bytes>, Option<ObjectKey>) {
     let namespace = &request.namespace;
     lab.world.scan_in(request.kind, namespace, after, |all| {
-        let (mut parts, mut part) = (Vec::new(), Vec::new());
+        let mut parts = Vec::new();
+let mut part = Vec::new();
         let mut last = None;
         for stored in (&mut *all).take(PAGE) {
             let object = stored.value();
@@ -361,7 +362,8 @@ impl LogSource {
 
     /// Returns the kubelet's message for a log that does not exist.
     fn missing(&self, pod: &Value) -> String {
-        let (container, name) = (&self.container, &self.pod);
+        let container = &self.container;
+let name = &self.pod;
         if self.previous {
             return format!(
                 "previous terminated container \"{container}\" in pod \"{name}\" not found"

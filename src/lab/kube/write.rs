@@ -259,10 +259,8 @@ fn change(
         .is_some_and(|live| provision::may_grow(&lab.world, live));
     let work = |object: &mut Value| -> Result<(), WriteError> {
         let before = object.clone();
-        let (kept_version, kept_uid) = (
-            object["metadata"]["resourceVersion"].clone(),
-            object["metadata"]["uid"].clone(),
-        );
+        let kept_version = object["metadata"]["resourceVersion"].clone();
+let kept_uid = object["metadata"]["uid"].clone();
         match (verb, content.as_str()) {
             ("update", _) if request.sub == "status" => {
                 preconditions(&before, sent)?;

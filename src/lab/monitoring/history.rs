@@ -171,7 +171,8 @@ fn peak_memory(lab: &Lab, query: &str) -> Option<Series> {
         let mut values = serde_json::Deserializer::from_str(rest).into_iter();
         values.next()?.ok()
     };
-    let (namespace, name) = (matcher("namespace=")?, matcher("container=")?);
+    let namespace = matcher("namespace=")?;
+let name = matcher("container=")?;
     let pattern = Regex::new(&format!("^(?:{})$", matcher("pod=~")?)).ok()?;
     let pods = lab.world.matching("Pod", |pod| {
         pod["metadata"]["namespace"] == *namespace && pattern.is_match(text(pod, "/metadata/name"))

@@ -60,7 +60,8 @@ pub(super) fn instant(lab: &Lab, parameters: &Parameters) -> Result<Value, Query
 
 /// Handles `/api/v1/query_range`.
 pub(super) fn range(lab: &Lab, parameters: &Parameters) -> Result<Value, QueryError> {
-    let (start, end) = (time(parameters, "start")?, time(parameters, "end")?);
+    let start = time(parameters, "start")?;
+let end = time(parameters, "end")?;
     let step = parameters.get("step");
     let step = step.and_then(|step| step.trim_end_matches('s').parse::<i64>().ok());
     let step = step.filter(|step| *step > 0).ok_or(QueryError::Step)?;

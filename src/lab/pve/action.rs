@@ -127,7 +127,8 @@ impl GuestAction {
     /// Returns the error if the action is rejected at once. A lock is not checked here: it fails
     /// the task.
     pub(super) fn immediate_error(&self, guest: &Guest) -> Option<String> {
-        let (running, id) = (guest.since.is_some(), guest.id);
+        let running = guest.since.is_some();
+let id = guest.id;
         let container = guest.kind == "lxc";
         match self {
             Self::Start if running && container => Some(format!("CT {id} already running")),

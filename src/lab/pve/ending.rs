@@ -25,7 +25,8 @@ impl Ending {
             log: vec![format!("{} {}", action.task_type(), guest.title())],
         };
         let is_container = guest.kind == "lxc";
-        let (id, quirks) = (guest.id, &guest.quirks);
+        let id = guest.id;
+let quirks = &guest.quirks;
         if action.ha_request(guest).is_some() {
             return match guest.ha {
                 Some("error") => Self::failed("command 'ha-manager' failed: exit code 255"),
@@ -95,7 +96,8 @@ impl Ending {
 
 /// Returns the end of a backup that fails. Its reason is only in the log.
 fn backup_failure(job: &BackupJob, guest: &Guest) -> Option<Ending> {
-    let (id, storage) = (guest.id, &job.storage);
+    let id = guest.id;
+let storage = &job.storage;
     let mut log = vec![format!(
         "INFO: starting new backup job: vzdump {id} --storage {storage} --mode snapshot"
     )];

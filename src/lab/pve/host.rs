@@ -206,7 +206,8 @@ impl Host {
             return false;
         };
         (guest.since, guest.frozen, guest.quirks.next_start_fails) = (None, None, true);
-        let (id, an_hour_ago) = (guest.id, jiff::Timestamp::now().as_second() - 3600);
+        let id = guest.id;
+let an_hour_ago = jiff::Timestamp::now().as_second() - 3600;
         self.start_task(id, GuestAction::Start, "root@pam", an_hour_ago);
         true
     }
@@ -248,7 +249,8 @@ impl Host {
         let mut nth = 0;
         while let Some(task) = self.tasks.get_mut(nth) {
             if let Some(id) = task.finish_if_due(&mut self.guests, now) {
-                let (user, ended) = (task.user.clone(), task.due);
+                let user = task.user.clone();
+let ended = task.due;
                 self.start_task(id, GuestAction::Start, &user, ended);
             }
             nth += 1;
@@ -434,7 +436,8 @@ impl Host {
         match leaf {
             "status" => Ok((task.status(request.now), None)),
             "log" => {
-                let (start, limit) = (request.number("start", 0), request.number("limit", 50));
+                let start = request.number("start", 0);
+let limit = request.number("limit", 50);
                 let (rows, total) = task.log(start, limit, request.now);
                 Ok((rows, Some(total)))
             }

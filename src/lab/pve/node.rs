@@ -55,7 +55,8 @@ impl Node {
 
     /// Returns the rows of the host and of its default SDN zone in `/cluster/resources`.
     pub(super) fn resource_rows(&self, request: &PveRequest<'_>) -> (Value, Option<Value>) {
-        let (mut row, name) = (self.row(request), self.name);
+        let mut row = self.row(request);
+let name = self.name;
         if self.online {
             row["cgroup-mode"] = json!(2);
         }

@@ -20,7 +20,8 @@ pub(super) struct Volume {
 impl Volume {
     /// Returns its value in the configuration at a time.
     pub(super) fn entry(&self, at: i64) -> String {
-        let (key, id) = (&self.key, &self.id);
+        let key = &self.key;
+let id = &self.id;
         let is_backed_up = self.backed_up_since.is_some_and(|since| since <= at);
         match (key.starts_with("mp"), is_backed_up) {
             _ if key.starts_with("unused") => id.clone(),

@@ -52,7 +52,9 @@ impl Retention {
     /// Returns the error for a backup that prunes nothing, given the guest's backups on the storage.
     fn error(self, job: &BackupJob, backups: &[Value]) -> Option<String> {
         let protected = backups.iter().filter(|row| row["protected"] == 1).count();
-        let (keep, max, storage) = (self.keep_last, self.max_protected, &job.storage);
+        let keep = self.keep_last;
+let max = self.max_protected;
+let storage = &job.storage;
         if job.is_protected {
             return (protected >= max).then(|| {
                 format!(

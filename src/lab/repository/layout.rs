@@ -33,7 +33,8 @@ const WRITTEN_ANNOTATIONS: [&str; 4] = [
 pub(super) fn files(world: &World, apps: &[(&Value, &[Item])]) -> Result<Files, SerializeError> {
     let mut files = Files::from([("README.md".to_owned(), README.to_owned())]);
     for (app, items) in apps {
-        let (name, path) = (text(app, "/metadata/name"), text(app, "/spec/source/path"));
+        let name = text(app, "/metadata/name");
+let path = text(app, "/spec/source/path");
         let is_kustomized = name != ROOT_APP;
         let base = path.strip_suffix("/overlays/prod");
         let dir = base.map_or_else(|| path.to_owned(), |app| format!("{app}/base"));

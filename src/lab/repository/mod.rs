@@ -68,7 +68,8 @@ impl Repository {
         let folder = folder.canonicalize()?;
         let lock = previous::lock(&folder)?;
         let previous = previous::set_aside(&folder)?;
-        let (origin, checkout) = (folder.join(ORIGIN), folder.join(CHECKOUT));
+        let origin = folder.join(ORIGIN);
+let checkout = folder.join(CHECKOUT);
         let url = url::Url::from_file_path(&origin)
             .map_err(|()| io::Error::other("the directory has no file URL"))?
             .to_string();

@@ -128,8 +128,10 @@ pub(crate) async fn keep_busy(lab: &Lab, scale: &Scale) {
     let Some(kind) = of_kind("Pod") else { return };
     let pods = lab.world.keys(kind);
     let began = std::time::Instant::now();
-    let (mut made, mut next) = (0, 0);
-    let (mut reaped, mut version) = (began, lab.world.version());
+    let mut made = 0;
+let mut next = 0;
+    let mut reaped = began;
+let mut version = lab.world.version();
     loop {
         tokio::select! {
             _ = ticker.tick() => {}
@@ -189,7 +191,8 @@ const HISTORY_ENTRIES: i64 = 10;
 /// Creates applications of realistic size: forty resources and ten history entries each.
 fn applications(world: &World, count: usize, now: jiff::Timestamp) {
     for nth in 0..count {
-        let (name, app_namespace) = (format!("app-{nth:05}"), format!("scale-{nth:05}"));
+        let name = format!("app-{nth:05}");
+let app_namespace = format!("scale-{nth:05}");
         put(world, team_namespace(&app_namespace), now);
         let config = format!("{name}-config");
         put(

@@ -39,7 +39,8 @@ impl Selection {
     /// Reads the names of faults and of sets of faults. `default` applies if there are none.
     pub(crate) fn of(names: &[String], default: &str) -> Self {
         let given = names.iter().map(String::as_str);
-        let (mut faults, mut baseline) = (Vec::<String>::new(), Baseline::Healthy);
+        let mut faults = Vec::<String>::new();
+let mut baseline = Baseline::Healthy;
         for name in given.chain(names.is_empty().then_some(default)) {
             match name {
                 Self::ALL => {

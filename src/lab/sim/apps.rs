@@ -38,7 +38,8 @@ pub(crate) fn application(
 pub(crate) fn health(world: &World, resources: &[Value]) -> &'static str {
     let mut worst = "Healthy";
     for resource in resources {
-        let (kind, namespace) = (text(resource, "/kind"), text(resource, "/namespace"));
+        let kind = text(resource, "/kind");
+let namespace = text(resource, "/namespace");
         let Some(object) = world.find(kind, namespace, text(resource, "/name")) else {
             continue;
         };
@@ -59,7 +60,8 @@ pub(crate) fn health(world: &World, resources: &[Value]) -> &'static str {
 
 /// Returns the last operation that an application has at startup.
 pub(crate) fn past_operation(world: &World) -> Value {
-    let (began, revision) = (world.began, world.git.first_synced());
+    let began = world.began;
+let revision = world.git.first_synced();
     json!({"phase": "Succeeded", "message": "successfully synced (all tasks run)", "startedAt": before(began, LAST_SYNC_MINUTES + 1), "finishedAt": before(began, LAST_SYNC_MINUTES), "operation": {"initiatedBy": {"automated": true}, "sync": {"revision": revision}}, "syncResult": {"revision": revision, "resources": []}})
 }
 
@@ -79,7 +81,8 @@ pub(crate) fn too_long_manifest() -> Value {
 
 /// Returns the status of an application whose CRD is too long for an annotation.
 pub(crate) fn too_long(world: &World, app: &Value) -> Value {
-    let (began, revision) = (world.began, world.git.first_synced());
+    let began = world.began;
+let revision = world.git.first_synced();
     let cause = format!(
         "{CRD}.apiextensions.k8s.io \"{TOO_LONG}\" is invalid: metadata.annotations: Too long: may not be more than 262144 bytes"
     );
@@ -99,7 +102,8 @@ pub(crate) fn too_long(world: &World, app: &Value) -> Value {
 
 /// Returns the status of an application whose self-heal conflicts with an autoscaler.
 pub(crate) fn fight(world: &World, app: &Value) -> Value {
-    let (began, revision) = (world.began, world.git.first_synced());
+    let began = world.began;
+let revision = world.git.first_synced();
     let resources: Vec<Value> = app["status"]["resources"]
         .as_array()
         .into_iter()

@@ -101,10 +101,8 @@ fn write_status(
     count: &PodCounts,
     at: Timestamp,
 ) {
-    let (namespace, name) = (
-        text(workload, "/metadata/namespace"),
-        text(workload, "/metadata/name"),
-    );
+    let namespace = text(workload, "/metadata/namespace");
+let name = text(workload, "/metadata/name");
     let PodCounts {
         wanted,
         current: there,
@@ -205,10 +203,8 @@ fn rollout(before: &Value, set: &Value, count: &PodCounts, at: Timestamp) -> Val
 
 /// Returns the ReplicaSet for a Deployment's current template and scales older ones to zero.
 fn replica_set(world: &World, deployment: &Value, wanted: usize, at: Timestamp) -> Value {
-    let (namespace, name) = (
-        text(deployment, "/metadata/namespace"),
-        text(deployment, "/metadata/name"),
-    );
+    let namespace = text(deployment, "/metadata/namespace");
+let name = text(deployment, "/metadata/name");
     let template = &deployment["spec"]["template"];
     let hash = template_hash(&template.to_string());
     let set_name = format!("{name}-{hash}");
@@ -287,10 +283,8 @@ fn set_revision(world: &World, kind: &str, namespace: &str, name: &str, revision
 /// Scales a Deployment's older ReplicaSets to zero.
 fn retire(world: &World, others: &[Value], at: Timestamp) {
     for old in others.iter().filter(|old| old["spec"]["replicas"] != 0) {
-        let (namespace, old_name) = (
-            text(old, "/metadata/namespace"),
-            text(old, "/metadata/name"),
-        );
+        let namespace = text(old, "/metadata/namespace");
+let old_name = text(old, "/metadata/name");
         world.edit("ReplicaSet", namespace, old_name, |stored| {
             stored["spec"]["replicas"] = json!(0);
         });

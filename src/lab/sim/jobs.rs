@@ -64,9 +64,7 @@ pub(crate) fn done(began: &str, ended: &str) -> Value {
 }
 
 fn set_status(world: &World, job: &Value, status: Value) {
-    let (namespace, name) = (
-        text(job, "/metadata/namespace"),
-        text(job, "/metadata/name"),
-    );
+    let namespace = text(job, "/metadata/namespace");
+let name = text(job, "/metadata/name");
     world.edit("Job", namespace, name, |stored| stored["status"] = status);
 }

@@ -32,10 +32,8 @@ pub(super) fn tick(world: &World, at: Timestamp) {
         last.is_none_or(|last| at.as_second() - last.as_second() >= RENEW)
     };
     for lease in world.matching("Lease", due) {
-        let (namespace, name) = (
-            text(&lease, "/metadata/namespace"),
-            text(&lease, "/metadata/name"),
-        );
+        let namespace = text(&lease, "/metadata/namespace");
+let name = text(&lease, "/metadata/name");
         world.edit("Lease", namespace, name, |stored| {
             stored["spec"]["renewTime"] = json!(at.strftime("%Y-%m-%dT%H:%M:%S.%6fZ").to_string());
         });
@@ -58,7 +56,8 @@ fn fault_of(world: &World, pod: &Value) -> Option<String> {
     let owner = |object: &Value| {
         let owner = &object["metadata"]["ownerReferences"][0];
         world.read(text(owner, "/kind"), namespace, text(owner, "/name"), |found| {
-            let (name, owners) = (&found["metadata"]["name"], &found["metadata"]["ownerReferences"]);
+            let name = &found["metadata"]["name"];
+let owners = &found["metadata"]["ownerReferences"];
             json!({"kind": found["kind"], "metadata": {"namespace": namespace, "name": name, "ownerReferences": owners}})
         })
     };
@@ -79,10 +78,8 @@ fn has_work(pod: &Value, faulty_namespaces: &BTreeSet<String>) -> bool {
 /// Runs one kubelet step for a pod: starts or crashes its containers, or removes it if it was
 /// deleted.
 fn kubelet(world: &World, pod: &Value, at: Timestamp) {
-    let (namespace, name) = (
-        text(pod, "/metadata/namespace"),
-        text(pod, "/metadata/name"),
-    );
+    let namespace = text(pod, "/metadata/namespace");
+let name = text(pod, "/metadata/name");
     if let Ok(since) = text(pod, "/metadata/deletionTimestamp").parse::<Timestamp>() {
         if at.as_second() - since.as_second() >= TERMINATION_SECONDS
             && let Some(kind) = crate::lab::kube::kinds::of_kind("Pod")
@@ -129,10 +126,8 @@ fn run(world: &World, pod: &Value, at: Timestamp) {
     if is_ready(pod) {
         return;
     }
-    let (namespace, name) = (
-        text(pod, "/metadata/namespace"),
-        text(pod, "/metadata/name"),
-    );
+    let namespace = text(pod, "/metadata/namespace");
+let name = text(pod, "/metadata/name");
     let time = stamp(at);
     let before = &pod["status"]["containerStatuses"][0];
     let has_crashed = before["state"]["waiting"]["reason"] == "CrashLoopBackOff";
@@ -218,10 +213,8 @@ fn fail(world: &World, pod: &Value, crash: &Crash, at: Timestamp) {
 
 /// Restarts the container and lets it exit again once its back-off has elapsed.
 fn exit(world: &World, pod: &Value, (code, reason, log): (i64, &str, &str), at: Timestamp) {
-    let (namespace, name) = (
-        text(pod, "/metadata/namespace"),
-        text(pod, "/metadata/name"),
-    );
+    let namespace = text(pod, "/metadata/namespace");
+let name = text(pod, "/metadata/name");
     let (container, _) = first_container(pod);
     let status = &pod["status"]["containerStatuses"][0];
     let restarts = status["restartCount"].as_i64().unwrap_or(0);
@@ -299,10 +292,8 @@ fn wait(
     let message = message.replace("{image}", image);
     let tag = image.rsplit_once(':').map_or("latest", |(_, tag)| tag);
     let failing = |container: &str, image: &str| json!({"name": container, "image": image, "imageID": "", "ready": false, "started": false, "restartCount": 0, "state": {"waiting": {"reason": reason, "message": message}}, "lastState": {}});
-    let (namespace, name) = (
-        text(pod, "/metadata/namespace"),
-        text(pod, "/metadata/name"),
-    );
+    let namespace = text(pod, "/metadata/namespace");
+let name = text(pod, "/metadata/name");
     world.edit("Pod", namespace, name, |stored| {
         stored["status"] = json!({"phase": "Pending", "qosClass": "Burstable", "startTime": time, "conditions": conditions(false, &time), "containerStatuses": statuses_with_failure(pod, failing, &time)});
     });

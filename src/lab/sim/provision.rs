@@ -23,10 +23,8 @@ pub(crate) const PROTECTION: &str = "kubernetes.io/pv-protection";
 /// Releases PVCs that are deleted and no longer in use.
 pub(crate) fn reconcile_pvcs(world: &World, at: Timestamp) {
     for claim in world.shared(CLAIM, |_| true) {
-        let (namespace, name) = (
-            text(&claim, "/metadata/namespace"),
-            text(&claim, "/metadata/name"),
-        );
+        let namespace = text(&claim, "/metadata/namespace");
+let name = text(&claim, "/metadata/name");
         if !claim["metadata"]["deletionTimestamp"].is_null() {
             release(world, namespace, name);
             continue;
@@ -92,10 +90,8 @@ pub(crate) fn pin(world: &World, pod: &Value, node: &str) {
 /// Records that the driver started provisioning but could not reach its backend.
 fn record_failure(world: &World, claim: &Value, at: Timestamp) {
     democratic_csi::time_out(world, claim, at);
-    let (namespace, name) = (
-        text(claim, "/metadata/namespace"),
-        text(claim, "/metadata/name"),
-    );
+    let namespace = text(claim, "/metadata/namespace");
+let name = text(claim, "/metadata/name");
     event(
         world,
         claim,
@@ -155,10 +151,8 @@ pub(crate) fn may_grow(world: &World, claim: &Value) -> bool {
 fn grow(world: &World, claim: &Value) {
     let wanted = &claim["spec"]["resources"]["requests"]["storage"];
     if size(wanted) > size(&claim["status"]["capacity"]["storage"]) {
-        let (namespace, name) = (
-            text(claim, "/metadata/namespace"),
-            text(claim, "/metadata/name"),
-        );
+        let namespace = text(claim, "/metadata/namespace");
+let name = text(claim, "/metadata/name");
         world.edit(VOLUME, "", text(claim, "/spec/volumeName"), |stored| {
             stored["spec"]["capacity"]["storage"] = wanted.clone();
         });
@@ -214,10 +208,8 @@ fn release(world: &World, namespace: &str, name: &str) {
 fn bind(world: &World, claim: &Value, class: &Value, at: Timestamp) {
     let driver = text(class, "/provisioner");
     let policy = class["reclaimPolicy"].as_str().unwrap_or("Delete");
-    let (namespace, name) = (
-        text(claim, "/metadata/namespace"),
-        text(claim, "/metadata/name"),
-    );
+    let namespace = text(claim, "/metadata/namespace");
+let name = text(claim, "/metadata/name");
     let volume = format!("pvc-{}", text(claim, "/metadata/uid"));
     let size = claim["spec"]["resources"]["requests"]["storage"].clone();
     let mut backend = json!({"driver": driver, "volumeHandle": volume});

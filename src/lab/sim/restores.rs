@@ -68,7 +68,8 @@ pub(super) fn tick(world: &World, at: Timestamp) {
 
 /// Creates the missing objects, and returns the first status.
 fn start(world: &World, restore: &Value, at: Timestamp) -> Value {
-    let (spec, backup) = (&restore["spec"], text(restore, "/spec/backupName"));
+    let spec = &restore["spec"];
+let backup = text(restore, "/spec/backupName");
     if world.find("Backup", NAMESPACE, backup).is_none() {
         let error = format!("Error retrieving backup: backup.velero.io \"{backup}\" not found");
         return json!({"phase": "FailedValidation", "validationErrors": [error]});
@@ -95,7 +96,8 @@ fn start(world: &World, restore: &Value, at: Timestamp) -> Value {
 }
 
 fn create(world: &World, restore: &Value, stored: &Value, into: &str, at: Timestamp) {
-    let (meta, name) = (&stored["metadata"], text(stored, "/metadata/name"));
+    let meta = &stored["metadata"];
+let name = text(stored, "/metadata/name");
     let mut object = stored.clone();
     object["metadata"] = json!({"namespace": into, "name": name});
     for field in ["labels", "annotations", "finalizers"] {

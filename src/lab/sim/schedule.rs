@@ -258,10 +258,8 @@ fn is_preferred(node: &Value, pod: &Value) -> bool {
 }
 
 fn bind(world: &World, pod: &Value, node: &str, at: Timestamp) {
-    let (namespace, name) = (
-        text(pod, "/metadata/namespace"),
-        text(pod, "/metadata/name"),
-    );
+    let namespace = text(pod, "/metadata/namespace");
+let name = text(pod, "/metadata/name");
     provision::pin(world, pod, node);
     world.edit("Pod", namespace, name, |pod| {
         pod["spec"]["nodeName"] = json!(node);
@@ -355,10 +353,8 @@ mod tests {
     fn an_empty_domain_limits_the_others() {
         let rule = json!({"maxSkew": 1, "topologyKey": "host", "whenUnsatisfiable": "DoNotSchedule", "labelSelector": {"matchLabels": {"app": "web"}}});
         let new = pod(json!({"topologySpreadConstraints": [rule]}));
-        let (nodes, running) = (
-            [node("a"), node("b")],
-            [Arc::new(pod(json!({"nodeName": "b"})))],
-        );
+        let nodes = [node("a"), node("b")];
+let running = [Arc::new(pod(json!({"nodeName": "b"})))];
         assert!(keeps_spread(&nodes[0], &new, &nodes, &running));
         assert!(!keeps_spread(&nodes[1], &new, &nodes, &running));
     }

@@ -56,10 +56,8 @@ fn is_in_dataset(world: &World, snapshot: &Value) -> bool {
 /// Returns the driver's error for a PVC whose snapshot was destroyed with its dataset. The VolumeSnapshot
 /// stays ready.
 pub(super) fn missing_source(world: &World, pvc: &Value) -> Option<String> {
-    let (namespace, name) = (
-        text(pvc, "/metadata/namespace"),
-        text(pvc, "/spec/dataSource/name"),
-    );
+    let namespace = text(pvc, "/metadata/namespace");
+let name = text(pvc, "/spec/dataSource/name");
     let snapshot = world.find("VolumeSnapshot", namespace, name)?;
     let original = world
         .archived(text(&snapshot, "/status/boundVolumeSnapshotContentName"))

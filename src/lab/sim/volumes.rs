@@ -15,7 +15,8 @@ const VOLUME: &str = "PersistentVolume";
 /// Binds a pending PVC to the PV that it names, that is reserved for it, or that is free in its class.
 /// Returns whether the PVC needs no new volume.
 pub(super) fn bind_existing(world: &World, claim: &Value, at: Timestamp) -> bool {
-    let (meta, wanted) = (&claim["metadata"], text(claim, "/spec/volumeName"));
+    let meta = &claim["metadata"];
+let wanted = text(claim, "/spec/volumeName");
     let fits = |volume: &Value| {
         let reference = &volume["spec"]["claimRef"];
         let is_reserved = reference["namespace"] == meta["namespace"]
@@ -45,7 +46,8 @@ pub(super) fn bind_existing(world: &World, claim: &Value, at: Timestamp) -> bool
         stored["spec"]["claimRef"] = json!({"kind": CLAIM, "namespace": meta["namespace"], "name": meta["name"], "uid": meta["uid"]});
         set_phase(stored, "Bound", at);
     });
-    let (namespace, claim_name) = (text(meta, "/namespace"), text(meta, "/name"));
+    let namespace = text(meta, "/namespace");
+let claim_name = text(meta, "/name");
     world.edit(CLAIM, namespace, claim_name, |stored| {
         stored["spec"]["volumeName"] = json!(name);
         stored["status"] = json!({"phase": "Bound", "accessModes": volume["spec"]["accessModes"], "capacity": volume["spec"]["capacity"]});
@@ -57,7 +59,8 @@ pub(super) fn bind_existing(world: &World, claim: &Value, at: Timestamp) -> bool
 /// that were deleted.
 pub(super) fn reconcile(world: &World, at: Timestamp) {
     for volume in world.shared(VOLUME, |_| true) {
-        let (name, reference) = (text(&volume, "/metadata/name"), &volume["spec"]["claimRef"]);
+        let name = text(&volume, "/metadata/name");
+let reference = &volume["spec"]["claimRef"];
         let claim = world.find(
             CLAIM,
             text(reference, "/namespace"),

@@ -131,7 +131,8 @@ impl World {
         name: &str,
         visit: impl FnOnce(&Value) -> T,
     ) -> Option<T> {
-        let (kind, key) = (of_kind(kind)?, (namespace.to_owned(), name.to_owned()));
+        let kind = of_kind(kind)?;
+let key = (namespace.to_owned(), name.to_owned());
         self.with(|state| {
             let stored = state.objects.get(&(kind.group, kind.plural))?.get(&key)?;
             Some(visit(&stored.value()))

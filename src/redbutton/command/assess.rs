@@ -52,7 +52,8 @@ pub(crate) struct Reach {
 impl Assessment {
     /// Whether the assessment of a command depends on the cluster.
     pub(crate) fn reads_cluster(judgement: &Judgement) -> bool {
-        let (nothing, profile) = (Inventory::new(), Profile::default());
+        let nothing = Inventory::new();
+let profile = Profile::default();
         plan_command(judgement, &nothing, &profile, Time::UNIX_EPOCH).is_some()
             || reached_by(judgement, &nothing, Context::Any).depends_on_cluster()
     }

@@ -84,8 +84,10 @@ impl TypedCommand {
     }
 
     fn without_plan(&self) -> Summary {
-        let (judgement, assessment) = (&self.judgement, &self.assessment);
-        let (effect, volumes) = (assessment.effect(), assessment.data());
+        let judgement = &self.judgement;
+let assessment = &self.assessment;
+        let effect = assessment.effect();
+let volumes = assessment.data();
         let is_mild = judgement.verdict != Verdict::Destructive;
         let (route, tier) = match assessment.push() {
             Some(syncs) if is_mild && syncs.deletes_nothing() => (Route::Push, judgement.tier),

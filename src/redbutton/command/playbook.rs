@@ -21,7 +21,8 @@ pub(crate) struct PlaybookCommand {
 impl PlaybookCommand {
     /// Returns the judgement on it. A check counts as a change too: tasks and lookups can run in it.
     pub(crate) fn judgement(&self) -> Judgement {
-        let (run, host) = (&self.run, &self.run.entry.host);
+        let run = &self.run;
+let host = &self.run.entry.host;
         let mut words = vec![ANSIBLE_PLAYBOOK.to_owned()];
         words.extend(self.is_check.then(|| "--check".to_owned()));
         words.extend(["--diff".to_owned(), format!("--limit={host}")]);
@@ -61,7 +62,8 @@ impl PlaybookCommand {
     }
 
     fn impact(&self) -> Vec<ImpactLine> {
-        let (run, entry) = (&self.run, &self.run.entry);
+        let run = &self.run;
+let entry = &self.run.entry;
         let mut lines = Vec::new();
         if !run.delegated_tasks.is_empty() {
             let text = format!(

@@ -140,8 +140,10 @@ impl PortForward {
     }
 
     fn from_call(program: &str, call: &Call<'_>) -> Result<Self, PortForwardError> {
-        let (mut options, mut addresses) = (Vec::<String>::new(), Vec::new());
-        let (mut namespace, mut context) = (None, None);
+        let mut options = Vec::<String>::new();
+let mut addresses = Vec::new();
+        let mut namespace = None;
+let mut context = None;
         for flag in &call.flags {
             match flag.name() {
                 "--address" => {
@@ -183,7 +185,7 @@ if flag.takes_value { options.extend(flag.next.map(String::from)); }
 
     /// Sets the namespace, unless the command names a namespace or a context.
     pub(crate) fn or_in_namespace(mut self, namespace: Option<&str>) -> Self {
-        if let (None, None, Some(namespace)) = (&self.namespace, &self.context, namespace) {
+        if self.namespace.is_none() && self.context.is_none() && let Some(namespace) = namespace {
             self.options.push(format!("--namespace={namespace}"));
             self.namespace = Some(namespace.into());
         }

@@ -79,7 +79,8 @@ impl SilenceWriter {
             self.reader.alerts()
         )?;
         if let Some(existing) = existing {
-            let (id, ends) = (fit(&existing.id, MAX_MESSAGE), existing.ends_at);
+            let id = fit(&existing.id, MAX_MESSAGE);
+let ends = existing.ends_at;
             return Err(CheckError::Exists { id, ends });
         }
         let is_new = |alert: &&Alert| {

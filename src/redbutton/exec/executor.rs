@@ -87,7 +87,8 @@ impl Executor {
     pub(crate) async fn keep_new_volumes(&self, context: &str) -> Result<usize, NotKept> {
         let find = self.find_keeper.as_ref().ok_or(NotKept::Off)?;
         let keeper = find(context).await.ok_or(NotKept::Off)?;
-        let (id, who) = (&new_id(Time::now()), &self.user);
+        let id = &new_id(Time::now());
+let who = &self.user;
         let occasion = Occasion { id, who, context };
         Ok(keeper
             .keep(&[], &self.journal, &occasion)
@@ -127,7 +128,8 @@ impl Executor {
         &self,
         authorization: &Authorization,
     ) -> Result<Running, NotStarted> {
-        let (summary, at) = (authorization.summary(), authorization.at());
+        let summary = authorization.summary();
+let at = authorization.at();
         let mut intent = authorization.intent(&self.user, &new_id(at), at);
         let notice = self.keep_volumes(summary, &intent).await?;
         intent
@@ -167,7 +169,8 @@ impl Executor {
 
 fn new_id(at: Time) -> String {
     // the screen's clock ticks once a second, so two changes can have the same time
-    let (at, process) = (at.as_nanosecond(), std::process::id());
+    let at = at.as_nanosecond();
+let process = std::process::id();
     format!("{at}-{process}-{:08x}", fastrand::u32(..))
 }
 
@@ -196,7 +199,8 @@ impl Running {
         }
         let result = outcome.describe();
         if matches!(outcome, Outcome::Failed(_) | Outcome::Unknown(_)) {
-            let (id, targets) = (&self.intent.id, &self.intent.objects);
+            let id = &self.intent.id;
+let targets = &self.intent.objects;
             tracing::warn!(parent: &self.span, id, ?targets, outcome = ?redacted(&result), "change did not succeed");
         }
         match self.finish_with(&result, &outcome) {
@@ -217,7 +221,7 @@ impl Running {
         outcome: &Outcome,
     ) -> Result<(), NotRecorded> {
         self.end(result)?;
-        if let (Some(entry), Outcome::Done(state)) = (self.entry.take(), outcome) {
+        if let Some(entry) = self.entry.take() && let Outcome::Done(state) = outcome {
             entry.append(state)?;
         }
         Ok(())

@@ -159,7 +159,7 @@ impl<W> Change<W> {
             next.set(current);
             return Some(next);
         }
-        if let (Work::Operation(shown), Work::Operation(current)) = (&mut shown, &current) {
+        if let Work::Operation(shown) = &mut shown && let Work::Operation(current) = &current {
             shown.renew(current);
         }
         self.work.set(shown);

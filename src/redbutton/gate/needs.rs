@@ -71,7 +71,8 @@ fn typed_text(change: &Summary, is_batch: bool) -> (String, &'static str) {
             word()
         };
     };
-    let (name, targets) = (&first.called, change.targets.len());
+    let name = &first.called;
+let targets = change.targets.len();
     let names = match others.len() {
         0 => name.clone(),
         more => format!("{name} and {more} more"),

@@ -136,7 +136,8 @@ impl ImpactLine {
 /// Returns the sentences of the lines in the first view, with those of one list joined.
 fn statements(impact: &[ImpactLine]) -> Vec<Statement> {
     let shown = || impact.iter().filter(|line| line.is_in_first_view());
-    let (mut statements, mut lists) = (Vec::new(), BTreeSet::new());
+    let mut statements = Vec::new();
+let mut lists = BTreeSet::new();
     for line in shown() {
         let view = &line.first_view;
         let mut text = view.brief.as_ref().unwrap_or(&line.text).clone();

@@ -38,7 +38,8 @@ pub(super) fn title(plan: &OperationPlan) -> String {
 }
 
 fn name(target: &Target) -> String {
-    let (object, kind) = (&target.object, kind(target));
+    let object = &target.object;
+let kind = kind(target);
     let name = &object.key.name;
     match Kind::parse(&object.kind) {
         _ if object.is_guest() => format!("{kind} {}", target.title),

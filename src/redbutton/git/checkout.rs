@@ -81,7 +81,8 @@ pub(super) fn commit_written(patch: &Patch, message: &str) -> Result<Commit, Git
 /// staged changes staged.
 pub(super) fn take_back(patch: &Patch, id: &str) -> Result<(), GitChangeError> {
     let checkout = Checkout::open(&patch.location.checkout)?;
-    let (root, files) = (checkout.root(), names(patch));
+    let root = checkout.root();
+let files = names(patch);
     let dirty = checkout.dirty(&files)?;
     if !dirty.is_empty() {
         return Err(GitChangeError::Dirty(dirty));
@@ -155,7 +156,8 @@ fn last_commit(
     patch: &Patch,
     branch: String,
 ) -> Result<Commit, GitChangeError> {
-    let (root, id) = (checkout.root(), checkout.head()?);
+    let root = checkout.root();
+let id = checkout.head()?;
     let list = [
         "diff-tree",
         "--no-commit-id",

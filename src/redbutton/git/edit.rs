@@ -65,7 +65,8 @@ impl AllowedEdit {
         E: std::fmt::Display,
     {
         let (authorization, location) = self.0.into_parts();
-        let (root, file) = (&location.checkout, &location.file);
+        let root = &location.checkout;
+let file = &location.file;
         let before = checkout::read(root, file)?;
         let mut outcome = EditOutcome::default();
         let change = async {

@@ -119,7 +119,8 @@ impl GitGate {
     /// It records no objects, because none of the cluster is changed, and so none can tell the outcome
     /// of an interrupted change.
     fn describe(&self, step: &GitStep, fix: &PreparedFix) -> Summary {
-        let (change, syncs) = (step.change(), step.syncs());
+        let change = step.change();
+let syncs = step.syncs();
         let caused = syncs.map_or(Tier::Observe, |syncs| syncs.tier);
         let own = self.rules.tier_of(change.name(), change.tier());
         let tier = own.max(caused);

@@ -136,7 +136,8 @@ fn plain(text: impl Into<String>) -> ImpactLine {
 }
 
 fn local_impact(fix: &PreparedFix, verb: &str, limit: &str) -> Vec<ImpactLine> {
-    let (proposal, root) = (&fix.proposal, fix.patch.location.checkout.display());
+    let proposal = &fix.proposal;
+let root = fix.patch.location.checkout.display();
     let mut lines = vec![
         plain(format!("{}: {}", proposal.object.short(), proposal.summary))
             .with_brief(format!("the fix is \"{}\"", proposal.summary)),

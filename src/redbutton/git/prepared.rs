@@ -68,6 +68,7 @@ impl PreparedFix {
 /// Returns the blocker for a file that was YAML, and no longer parses.
 fn yaml_blocker(change: &FileChange) -> Option<String> {
     yaml::edit::documents(change.before.as_deref().unwrap_or_default()).ok()?;
-    let (file, err) = (&change.file, yaml::edit::documents(&change.after).err()?);
+    let file = &change.file;
+let err = yaml::edit::documents(&change.after).err()?;
     Some(format!("the edited file is not valid YAML: {file}: {err}"))
 }

@@ -59,7 +59,8 @@ impl Push {
                 followed: branch,
             });
         }
-        let (head, name) = (checkout.head()?, format!("{remote}/{branch}"));
+        let head = checkout.head()?;
+let name = format!("{remote}/{branch}");
         if head == base {
             return Err(GitChangeError::NothingToPush(name));
         }
@@ -100,7 +101,8 @@ impl Push {
         base: &str,
         source: &str,
     ) -> Result<Self, GitChangeError> {
-        let (root, url) = (checkout.root(), without_credentials(url));
+        let root = checkout.root();
+let url = without_credentials(url);
         let commit = format!("{source}^{{commit}}");
         let head = git::run(root, &["rev-parse", "--verify", &commit])?;
         let head = head.trim().to_owned();
@@ -134,7 +136,8 @@ impl Push {
     /// The arguments of `git`. They name the commit, so that later commits are not pushed with it.
     pub(super) fn arguments(&self) -> [String; 6] {
         let refspec = format!("{}:refs/heads/{}", self.head, self.branch.name);
-        let (tags, submodules) = ("--no-follow-tags", "--recurse-submodules=no");
+        let tags = "--no-follow-tags";
+let submodules = "--recurse-submodules=no";
         ["push", tags, submodules, "--", &self.remote, &refspec].map(str::to_owned)
     }
 
@@ -204,7 +207,8 @@ async fn remote_branch(
     };
     let args = ["ls-remote", "--symref", "--", remote, &reference];
     let listing = git::run_remote(root, &args, &[], LIST_TIMEOUT).await?;
-    let (mut branch, mut commit) = (reference.strip_prefix("refs/heads/"), None);
+    let mut branch = reference.strip_prefix("refs/heads/");
+let mut commit = None;
     // The pattern also matches longer names that end in it.
     let entries = listing.lines().filter_map(|line| line.split_once('\t'));
     for (value, _) in entries.filter(|(_, name)| *name == reference) {

@@ -85,7 +85,8 @@ pub(super) async fn plan(
         cluster.now,
         Unknowns::MayDelete,
     );
-    let (mut lines, mut facts) = (Vec::new(), PushFacts::default());
+    let mut lines = Vec::new();
+let mut facts = PushFacts::default();
     for push in pushes {
         let Some(check) = &cluster.check else { break };
         let base = if push.base.is_empty() {

@@ -93,7 +93,8 @@ impl TypedPush {
         arguments.extend(self.arguments.iter().map(String::as_str));
         let report = git::run_remote(&self.directory, &arguments, &[], LIST_TIMEOUT).await;
         let report = report.ok()?;
-        let (mut url, mut pushes) = (None, Vec::new());
+        let mut url = None;
+let mut pushes = Vec::new();
         for line in report.lines() {
             url = line.strip_prefix("To ").or(url);
             let fields: Vec<&str> = line.split('\t').collect();

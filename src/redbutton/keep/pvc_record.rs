@@ -46,7 +46,8 @@ pub(super) async fn read(session: &Session<'_>, pv: &Value) -> Option<Value> {
     let namespace = format!("/api/v1/namespaces/{namespace}");
     let path = format!("{namespace}/persistentvolumeclaims/{name}");
     let (pvc, namespace) = tokio::join!(session.get(&path), session.get(&namespace));
-    let (pvc, namespace) = (pvc.ok()??, namespace.ok().flatten().unwrap_or_default());
+    let pvc = pvc.ok()??;
+let namespace = namespace.ok().flatten().unwrap_or_default();
     let meta = &pvc["metadata"];
     let record = json!({
         "labels": filtered(&meta["labels"], |name| !PRUNING_LABELS.contains(&name)),

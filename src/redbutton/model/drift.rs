@@ -51,7 +51,9 @@ impl FieldDrift {
     /// Says what Argo CD does about it.
     pub(in crate::redbutton) fn line(self, in_git: &InGit) -> ImpactLine {
         use ImpactLevel::{Caution, Plain};
-        let (app, field, when) = (&self.app, self.field, self.when);
+        let app = &self.app;
+let field = self.field;
+let when = self.when;
         let is = |value: &str| *in_git == InGit::Set(value.into());
         let (level, reaction) = match in_git {
             // the run strategy of a VM

@@ -218,7 +218,8 @@ pub(in crate::redbutton) fn combined_outcome(
         .iter()
         .max()
         .map_or(Outcome::Done as fn(_) -> _, outcome);
-    let (mut succeeded, mut failed) = (Vec::new(), Vec::new());
+    let mut succeeded = Vec::new();
+let mut failed = Vec::new();
     for (target, result) in targets.iter().zip(results) {
         match result {
             WaitResult::Reached(message) | WaitResult::Blocked(message) => succeeded.push(message),
@@ -229,7 +230,8 @@ pub(in crate::redbutton) fn combined_outcome(
             }
         }
     }
-    let (succeeded, failed) = (succeeded.join("; "), failed.join("; "));
+    let succeeded = succeeded.join("; ");
+let failed = failed.join("; ");
     worst(match (failed.is_empty(), succeeded.is_empty()) {
         (true, _) => succeeded,
         (false, true) => failed,

@@ -8,7 +8,8 @@ use crate::{
 /// Returns an application's name for the command line, qualified with its namespace if that is not
 /// the controller's.
 pub(in crate::redbutton) fn qualified_name(app: &App) -> String {
-    let (namespace, name) = (app.namespace_there(), &app.meta.key.name);
+    let namespace = app.namespace_there();
+let name = &app.meta.key.name;
     if app.home.is_empty() || *app.home == *namespace {
         name.to_string()
     } else {

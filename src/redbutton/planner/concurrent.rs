@@ -20,7 +20,8 @@ impl OperationPlan {
             let Some(target) = self.targets.iter().find(is_affected) else {
                 continue;
             };
-            let (name, command) = (&target.title, &other.command);
+            let name = &target.title;
+let command = &other.command;
             let since = other.moment();
             let text = if self.operation == Operation::Node(NodeOperation::Uncordon)
                 && is_drain(command)

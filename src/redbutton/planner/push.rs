@@ -349,7 +349,8 @@ impl<'a> PushPlanner<'a> {
     }
 
     fn add_sync(&mut self, mut app: App, prune: bool, preview: Preview) {
-        let (name, reference) = (app.meta.key.name.clone(), app.reference());
+        let name = app.meta.key.name.clone();
+let reference = app.reference();
         // the preview has the manifests, which otherwise only the API provides
         app.via = AppVia::Api;
         let operation = Operation::App(AppOperation::Sync(SyncOptions {
@@ -357,7 +358,8 @@ impl<'a> PushPlanner<'a> {
             ..SyncOptions::APPLY
         }));
         let apps = [Object::App(Arc::new(app))];
-        let (inventory, profile) = (self.inventory, self.profile);
+        let inventory = self.inventory;
+let profile = self.profile;
         let planned = build(
             inventory,
             profile,
@@ -560,7 +562,8 @@ impl OperationPlan {
 
 /// Returns the resource that a manifest of the Application defines.
 fn resource_of(app: &App, manifest: &Value) -> AppResource {
-    let (meta, version) = (&manifest["metadata"], text(&manifest["apiVersion"]));
+    let meta = &manifest["metadata"];
+let version = text(&manifest["apiVersion"]);
     let kind = text(&manifest["kind"]);
     let namespace = match text(&meta["namespace"]) {
         _ if Kind::parse(kind).is_some_and(|kind| !kind.resource().namespaced) => "",

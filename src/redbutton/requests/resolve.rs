@@ -145,7 +145,8 @@ impl Resolver<'_> {
 
     /// Returns the objects of one kind that have the subject's name, in its namespace if it has one.
     fn candidates(&self, kind: &str, subject: &Subject) -> Vec<ObjectRef> {
-        let (inventory, typed) = (self.inventory, subject.namespace.as_deref());
+        let inventory = self.inventory;
+let typed = subject.namespace.as_deref();
         let known = |namespace: &str| {
             let object = ObjectRef::new(kind, namespace, &subject.name);
             let is_known = inventory.object(&object).is_some() || inventory.has_of_proxmox(&object);

@@ -90,8 +90,11 @@ async fn execute(cleared: &ClearedCommand, ctx: &Ctx) -> io::Result<Output> {
         .kill_on_drop(true);
     let mut process = Process::spawn(&mut command)?;
     let child = &mut process.child;
-    let (input, out, err) = (child.stdin.take(), child.stdout.take(), child.stderr.take());
-    let (mut stdout, mut stderr) = (Vec::new(), Vec::new());
+    let input = child.stdin.take();
+let out = child.stdout.take();
+let err = child.stderr.take();
+    let mut stdout = Vec::new();
+let mut stderr = Vec::new();
     let send = async {
         if let Some(mut input) = input {
             // A tool that fails reads nothing, and its output says why.

@@ -91,7 +91,8 @@ fn direct(config: &SshConfig, guest: &Guest) -> Result<Vec<String>, GuestShellEr
 /// Logs in to the host of a container, and enters the container from there.
 fn through_host(config: &SshConfig, guest: &Guest, destination: &str) -> Vec<String> {
     let (user, host) = SshConfig::split(destination);
-    let (user, id) = (user.unwrap_or(&config.host_user), guest.id.to_string());
+    let user = user.unwrap_or(&config.host_user);
+let id = guest.id.to_string();
     let enter = ["sudo", "pct", "enter", id.as_str()];
     ssh(
         config,

@@ -61,10 +61,8 @@ impl Manifest {
     }
 
     pub(super) fn reference(&self) -> ObjectRef {
-        let (namespace, name) = (
-            self.text("/metadata/namespace"),
-            self.text("/metadata/name"),
-        );
+        let namespace = self.text("/metadata/namespace");
+let name = self.text("/metadata/name");
         ObjectRef::new(self.text("/kind"), namespace, name)
     }
 

@@ -34,7 +34,8 @@ fn size(amount: Quantity) -> String {
 
 /// Formats CPU, such as `11.8/23.5 50%`.
 fn cores(share: &Share) -> String {
-    let (requested, allocatable) = (share.requested.as_f64(), share.allocatable.as_f64());
+    let requested = share.requested.as_f64();
+let allocatable = share.allocatable.as_f64();
     format!(
         "{requested:.1}/{allocatable:.1} {:>3}",
         compact_percent(share.requested_share())
@@ -43,7 +44,8 @@ fn cores(share: &Share) -> String {
 
 /// Formats memory, such as `87/125 Gi 69%`.
 fn memory(share: &Share) -> String {
-    let (requested, allocatable) = (size(share.requested), size(share.allocatable));
+    let requested = size(share.requested);
+let allocatable = size(share.allocatable);
     // one unit is enough for both
     let unit = allocatable.rsplit(' ').next().unwrap_or_default();
     let requested = requested
@@ -326,7 +328,8 @@ pub(crate) fn answer(
             ]);
         };
     for placement in &answer.landings {
-        let (before, after) = (&placement.before, &placement.after);
+        let before = &placement.before;
+let after = &placement.after;
         let shares = [[&before.cpu, &before.memory], [&after.cpu, &after.memory]];
         row(
             after.level.min(Level::Warning),
@@ -336,7 +339,8 @@ pub(crate) fn answer(
             after.pods,
         );
     }
-    let (before, after) = (&answer.before, &answer.after);
+    let before = &answer.before;
+let after = &answer.after;
     let shares = [[&before.cpu, &before.memory], [&after.cpu, &after.memory]];
     let placed = answer
         .landings
@@ -354,7 +358,8 @@ pub(crate) fn loss(
     label: &dyn Fn(&Text) -> String,
     markdown: bool,
 ) -> String {
-    let (loss, name) = (&forecast.loss, safe(name, markdown));
+    let loss = &forecast.loss;
+let name = safe(name, markdown);
     let total = loss.moves.len() + loss.stranded.len();
     let mut out = match forecast.verdict() {
         Verdict::Fits => {

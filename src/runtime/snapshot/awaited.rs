@@ -152,7 +152,8 @@ impl SourceActivity {
     pub(super) fn deadline(&mut self, awaited: &mut Vec<Awaited>, now: Instant) -> Option<Instant> {
         let mut open = BTreeSet::new();
         for read in awaited.iter() {
-            let (name, mark) = ((read.source.clone(), read.part.clone()), read.mark);
+            let name = (read.source.clone(), read.part.clone());
+let mark = read.mark;
             let before = self.marks.get(&name).copied();
             let range = before.map_or((mark, mark), |(low, high)| (low.min(mark), high.max(mark)));
             if before != Some(range) {
@@ -181,7 +182,8 @@ mod tests {
 
     #[test]
     fn a_list_is_awaited_while_it_grows_and_not_while_it_starts_over() {
-        let (mut progress, start) = (SourceActivity::default(), Instant::now());
+        let mut progress = SourceActivity::default();
+let start = Instant::now();
         let limit = Duration::from_secs(10);
         for (second, mark, is_awaited) in [
             (0, 0, true),

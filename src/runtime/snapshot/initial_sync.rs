@@ -34,7 +34,8 @@ pub(super) async fn receive(
     mut line: WaitLine,
 ) -> Inventory {
     let mut inventory = expecting(ctx, reader);
-    let (limits, mut progress) = (Limits::of(ctx.request_timeout()), SourceActivity::default());
+    let limits = Limits::of(ctx.request_timeout());
+let mut progress = SourceActivity::default();
     let monitoring = async {
         if !with_monitoring {
             return Vec::new();
@@ -45,7 +46,8 @@ pub(super) async fn receive(
         updates
     };
     let mut monitoring = pin!(monitoring.fuse());
-    let (mut batch, mut is_open) = (Vec::new(), true);
+    let mut batch = Vec::new();
+let mut is_open = true;
     loop {
         let mut awaited = awaited::list(&inventory, ctx, &limits);
         let deadline = progress.deadline(&mut awaited, Instant::now());
@@ -93,7 +95,8 @@ fn record_missing(inventory: &mut Inventory, ctx: &Ctx, kubelet_limit: Duration)
     if let Some(failure) = inventory.read_record().cluster_failure() {
         for kind in Kind::ALL.iter().copied() {
             if *inventory.freshness(kind) == Freshness::Waiting {
-                let (why, retry) = (failure.reason.as_str().into(), Some(now));
+                let why = failure.reason.as_str().into();
+let retry = Some(now);
                 inventory.apply(Update::Freshness(
                     kind,
                     Freshness::Unreachable { why, retry },
@@ -108,7 +111,8 @@ fn record_missing(inventory: &mut Inventory, ctx: &Ctx, kubelet_limit: Duration)
             let why = format!("not all kubelets answered within {seconds:.1} s").into();
             SourceState::Limited { at: now, why }
         } else {
-            let (why, retry) = ("timed out".into(), Some(now));
+            let why = "timed out".into();
+let retry = Some(now);
             inventory.mark_timeout(&why);
             SourceState::Unreachable { why, retry }
         };

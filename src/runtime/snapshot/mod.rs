@@ -361,7 +361,8 @@ impl Snapshot {
             .details
             .retain(|key| self.inventory.details().get(key).is_none());
         let what = batch.describe();
-        let (secrets, timeout) = (self.secrets.clone(), self.request_timeout);
+        let secrets = self.secrets.clone();
+let timeout = self.request_timeout;
         // On the thread of the connections, each chunk of a log is passed on without waking this one.
         let (task, fetching) =
             async move { fetcher::fetch(&reader, &secrets, batch, timeout).await }.remote_handle();

@@ -129,7 +129,8 @@ impl Process {
 
     /// Waits for the command to exit.
     pub(crate) async fn wait(mut self) -> io::Result<ExitStatus> {
-        let (program, pid) = (self.program, self.child.id());
+        let program = self.program;
+let pid = self.child.id();
         let status = self.child.wait().await;
         match &status {
             Ok(status) => tracing::info!(program, pid, %status, "command ended"),
@@ -198,7 +199,8 @@ pub(crate) fn missing(line: &str) -> Option<String> {
 /// Returns a message if a manifest file named in the command does not exist.
 fn missing_manifest(words: &[String]) -> Option<String> {
     const READ: [&str; 5] = ["apply", "create", "delete", "diff", "replace"];
-    let (tool, verb) = (words.first()?, words.get(1)?);
+    let tool = words.first()?;
+let verb = words.get(1)?;
     if !is_kubectl(tool) || !READ.contains(&&**verb) {
         return None;
     }

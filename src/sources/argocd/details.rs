@@ -203,7 +203,8 @@ fn difference(item: Json<'_>) -> Option<Difference> {
     let desired = state(item, "predictedLiveState").or_else(|| state(item, "targetState"));
     let lines = match kind {
         DifferenceKind::Changed => {
-            let (mut live, mut desired) = (live?, desired?);
+            let mut live = live?;
+let mut desired = desired?;
             mask_versions(&mut live, &mut desired);
             compare(&manifest(live), &manifest(desired))
         }

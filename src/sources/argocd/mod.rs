@@ -249,7 +249,8 @@ impl ArgoWatcher {
     async fn session(&mut self, client: &Client) -> Result<(), ArgoError> {
         // The connections of the last session may be dead. The health check keeps one to itself, which
         // a change of the network silences together with the stream's.
-        let (client, checker) = (&Arc::new(client.reconnected()?), &client.reconnected()?);
+        let checker = &client.reconnected()?;
+let client = &Arc::new(client.reconnected()?);
         let latency = self.handshake(client).await?;
         if self.stream == AppStreamState::Active {
             self.stream = AppStreamState::Waiting;

@@ -37,8 +37,9 @@ impl Program {
         command.stdout(Stdio::piped()).stderr(Stdio::piped());
         let mut group = ProcessGroup(command.spawn().map_err(failed)?);
         let child = &mut group.0;
-        let (stdin, stdout, stderr) =
-            (child.stdin.take(), child.stdout.take(), child.stderr.take());
+        let stdin = child.stdin.take();
+let stdout = child.stdout.take();
+let stderr = child.stderr.take();
         let write = async {
             if let Some(mut stdin) = stdin {
                 // A program that stops reading is judged by its exit status and its output.

@@ -40,7 +40,8 @@ struct Entry<T> {
 
 impl<T> Entry<T> {
     fn new(namespace: &Text, name: &Text, answer: Lookup<T>) -> Self {
-        let (namespace, name) = (namespace.clone(), name.clone());
+        let namespace = namespace.clone();
+let name = name.clone();
         Self {
             namespace,
             name,
@@ -158,7 +159,8 @@ impl CaptureDetails {
 fn with_known_hosts(inventory: &Inventory, data: &SecretData) -> SecretData {
     let is_known = |host: &str| {
         let mut labels = host.split('.');
-        let (name, namespace) = (labels.next().unwrap_or_default(), labels.next());
+        let name = labels.next().unwrap_or_default();
+let namespace = labels.next();
         let is_named =
             |key: &Key| key.name == name && namespace.is_none_or(|label| key.namespace == label);
         let is_cluster_name = labels.next().is_none_or(|label| label == "svc");

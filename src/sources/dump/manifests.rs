@@ -52,7 +52,8 @@ pub(crate) fn texts(
     visit: &mut dyn FnMut(&str, &str),
 ) -> Result<Vec<Skipped>, DumpError> {
     each_text(path, &mut |origin, text| {
-        let (mut json, mut problems) = (Vec::new(), Vec::new());
+        let mut json = Vec::new();
+let mut problems = Vec::new();
         if is_plain(origin, text) {
             visit(&origin.name, text);
             return problems;

@@ -444,7 +444,8 @@ mod tests {
 
     #[test]
     fn dump_time_includes_container_states_and_conditions() {
-        let (created, later) = ("2026-01-01T00:00:00Z", "2026-01-02T00:00:00Z");
+        let created = "2026-01-01T00:00:00Z";
+let later = "2026-01-02T00:00:00Z";
         for status in [
             json!({"conditions": [{"type": "Ready", "lastTransitionTime": later}]}),
             json!({"containerStatuses": [{"state": {"running": {"startedAt": later}}}]}),

@@ -146,7 +146,9 @@ impl Reader {
             return list;
         }
         let mut all = FileContents::default();
-        let (mut has_documents, mut malformed, mut other_error) = (false, 0, None);
+        let mut has_documents = false;
+let mut malformed = 0;
+let mut other_error = None;
         for part in parts::split(text) {
             has_documents |= part.form != Form::Text;
             let Err(err) = self.part(origin, &part, &mut all) else {
@@ -244,7 +246,8 @@ if origin.promises_objects() { all.skipped.extend(other_error); }
             return Ok(FileContents::default());
         }
         let manifest = self.manifests.read(text)?;
-        let (foreign, usage) = (manifest.foreign, manifest.usage);
+        let foreign = manifest.foreign;
+let usage = manifest.usage;
         let mut read = FileContents::from(manifest);
         if foreign {
             match CaptureExtras::read(text)? {

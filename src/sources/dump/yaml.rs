@@ -106,7 +106,8 @@ impl<'a> Cursor<'a> {
 
     fn mapping(&mut self, first: scalar::Key<'a>, depth: usize) -> Option<()> {
         let column = self.indent;
-        let (mut key, mut separator) = (first, '{');
+        let mut key = first;
+let mut separator = '{';
         loop {
             self.json.push(std::mem::replace(&mut separator, ','));
             key.write(&mut self.json)?;

@@ -30,7 +30,8 @@ impl KubeReader {
         let mut chunks = self.log_bytes(&query, None).await.map_err(reason)?;
         // Room for the timestamps.
         let room = 2 * size.bytes();
-        let (mut body, mut is_cut) = (Vec::new(), false);
+        let mut body = Vec::new();
+let mut is_cut = false;
         while let Some(chunk) = chunks.next().await {
             body.extend_from_slice(&chunk?);
             if body.len() > room + room / 2 {
@@ -71,7 +72,8 @@ impl KubeReader {
     }
 
     async fn data(&self, resource: &str, key: &Key) -> Lookup<RawData> {
-        let (namespace, name) = (url_encode(&key.namespace), url_encode(&key.name));
+        let namespace = url_encode(&key.namespace);
+let name = url_encode(&key.name);
         let path = format!("/api/v1/namespaces/{namespace}/{resource}/{name}");
         let body = match self.getter.get(&path, JSON).await {
             Ok((_, body)) => body,
@@ -161,7 +163,8 @@ impl<'a> Stamps<'a> {
         let (minute, rest) = stamp.split_at_checked("2026-01-02T03:04:".len())?;
         let (seconds, rest) = rest.split_at_checked(2)?;
         let (fraction, zone) = rest.strip_prefix('.')?.split_at_checked(9)?;
-        let (seconds, fraction): (i64, i64) = (seconds.parse().ok()?, fraction.parse().ok()?);
+        let seconds: i64 = seconds.parse().ok()?;
+let fraction: i64 = fraction.parse().ok()?;
         Some(([minute, zone], seconds * 1_000_000_000 + fraction))
     }
 }

@@ -128,7 +128,8 @@ impl KubeReader {
         let Some(path) = self.list_path(kind, namespace.as_deref()).await? else {
             return Ok(Vec::new());
         };
-        let (mut translator, mut objects) = (Translator::default(), Vec::new());
+        let mut translator = Translator::default();
+let mut objects = Vec::new();
         let mut pages = Pages::new(&path, PAGE_SIZE, "");
         let accept = if kind.resource().builtin {
             PROTOBUF

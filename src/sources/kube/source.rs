@@ -325,7 +325,8 @@ impl ClusterTasks {
             self.getter.json("/version"),
             self.openshift(),
         );
-        let ((user, groups), admin) = (user.unwrap_or_default(), admin.unwrap_or_default());
+        let (user, groups) = user.unwrap_or_default();
+let admin = admin.unwrap_or_default();
         let version = version.ok();
         let version = version
             .as_ref()

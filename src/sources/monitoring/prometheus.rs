@@ -148,7 +148,8 @@ impl Prometheus {
     ) -> Result<Partial<Vec<Series>>, MonitoringError> {
         let end = self.now.as_second();
         let start = end.saturating_sub_unsigned(window.length.as_secs());
-        let (start, end) = (start.to_string(), end.to_string());
+        let start = start.to_string();
+let end = end.to_string();
         let step = window.step.as_secs().to_string();
         let parameters = [
             ("query", query),

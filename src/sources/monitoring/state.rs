@@ -206,7 +206,8 @@ if are_alerts_used { gaps.extend(self.alerts.gaps("alerts")); }
 }
 
 fn failed(failure: &Failure, retry: Time, heard: Option<Time>) -> SourceState {
-    let (why, retry) = (Text::from(&failure.why), Some(retry));
+    let why = Text::from(&failure.why);
+let retry = Some(retry);
     match (&failure.advice, heard) {
         (Some(advice), _) => SourceState::Refused {
             why,

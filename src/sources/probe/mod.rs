@@ -81,7 +81,8 @@ impl ScheduledProbe {
         if previous.is_some_and(|last| discriminant(&last.outcome) == discriminant(outcome)) {
             return;
         }
-        let (probe, endpoint) = (&*self.state.name, &*self.state.target);
+        let probe = &*self.state.name;
+let endpoint = &*self.state.target;
         match outcome {
             ProbeOutcome::Open(_) => tracing::info!(probe, endpoint, "probe succeeded"),
             _ => tracing::warn!(probe, endpoint, error = ?redacted(outcome), "probe failed"),

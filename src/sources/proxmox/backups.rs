@@ -57,7 +57,8 @@ impl Listing {
 pub(super) fn assign(state: &mut PveState, parts: &Schedule) {
     let storages = state.storages.iter();
     let storages = storages.filter(|storage| storage.content.iter().any(|kind| *kind == "backup"));
-    let (mut listings, mut unread) = (Vec::new(), None);
+    let mut listings = Vec::new();
+let mut unread = None;
     for storage in storages {
         match listing(storage, parts) {
             Ok(listing) => listings.push(listing),
@@ -93,7 +94,8 @@ fn archive(guest: &Guest, parts: &Schedule) -> Option<Archive> {
 
 /// Returns the last listing of a storage, or the reason why none counts.
 fn listing<'a>(storage: &PveStorage, parts: &'a Schedule) -> Result<&'a Listing, Text> {
-    let (part, name) = (Part::storage(storage), &storage.name);
+    let part = Part::storage(storage);
+let name = &storage.name;
     // Nothing can be restored from an inactive storage, whatever it listed before.
     if storage.active == Some(false) && parts.error(&part).is_some() {
         return Err(format!("storage {name} is offline").into());

@@ -52,7 +52,8 @@ pub(super) fn requests(lists: &Lists, state: &PveState, reads: HostReads) -> Vec
         plan.host(node, reads, last_backup);
     }
     for storage in &lists.state.storages {
-        let (node, name) = (&storage.node, &storage.name);
+        let node = &storage.node;
+let name = &storage.name;
         let path = format!("/nodes/{node}/storage/{name}/content?content=backup");
         let revision = hash(&(storage.active, last_backup));
         plan.add(Part::storage(storage), node, path, MINUTE, revision);
@@ -64,7 +65,8 @@ pub(super) fn requests(lists: &Lists, state: &PveState, reads: HostReads) -> Vec
         plan.guest(guest, hash(&(&guest.status, &guest.lock, tasks)));
     }
     for task in failures(state) {
-        let (node, upid) = (&task.node, &task.upid);
+        let node = &task.node;
+let upid = &task.upid;
         let path = format!("/nodes/{node}/tasks/{upid}/log?limit={LOG_LINES}");
         plan.add(Part::log(task), node, path, HOUR, 0);
     }
@@ -119,7 +121,8 @@ impl RequestPlan<'_> {
     }
 
     fn host(&mut self, node: &PveNode, reads: HostReads, last_backup: u64) {
-        let (name, state) = (&node.name, self.state);
+        let name = &node.name;
+let state = self.state;
         let covers_all = privileges::sees_all_updates(&self.lists.permissions, name);
         let mut add = |part: HostPart, leaf: &str, every: Duration, revision: u64| {
             let path = format!("/nodes/{name}/{leaf}");
@@ -161,8 +164,11 @@ impl RequestPlan<'_> {
     }
 
     fn guest(&mut self, guest: &Guest, revision: u64) {
-        let (id, node, base) = (guest.id, &guest.node, guest_path(guest));
-        let (lists, state) = (self.lists, self.state);
+        let id = guest.id;
+let node = &guest.node;
+let base = guest_path(guest);
+        let lists = self.lists;
+let state = self.state;
         let mut add = |part: GuestPart, path: String, every: Duration, revision: u64| {
             self.add(Part::Guest(id, part), node, path, every, revision);
         };

@@ -173,7 +173,8 @@ impl Schedule {
         let Some(slot) = self.slots.get_mut(&request.part) else {
             return;
         };
-        let (at, revision) = (Instant::now(), request.revision);
+        let at = Instant::now();
+let revision = request.revision;
         (slot.is_running, slot.ended, slot.error) = (false, Some((at, revision)), None);
         slot.failures = if result.is_ok() {
             0
@@ -267,7 +268,8 @@ mod tests {
                 })
                 .collect(),
         );
-        let (mut running, mut lanes) = (VecDeque::new(), Vec::new());
+        let mut running = VecDeque::new();
+let mut lanes = Vec::new();
         while !schedule.is_idle() {
             running.extend(std::iter::from_fn(|| schedule.start_next()));
             let slow = running

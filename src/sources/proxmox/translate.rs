@@ -67,7 +67,8 @@ fn list(value: &Value, separator: char) -> Vec<Text> {
 
 /// `/cluster/resources`.
 pub(super) fn resources(host: &str, rows: &Value) -> PveState {
-    let (mut state, mut storages) = (PveState::default(), Vec::new());
+    let mut state = PveState::default();
+let mut storages = Vec::new();
     for row in rows.as_array().into_iter().flatten() {
         match row["type"].as_str() {
             Some("lxc") => state.guests.extend(guest(host, GuestKind::Lxc, row)),

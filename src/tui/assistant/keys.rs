@@ -107,7 +107,8 @@ fn open_fix(app: &mut App) {
     let Some((_, question)) = shown(app) else {
         return;
     };
-    let (proposal, incident) = (question.proposal().cloned(), question.incident.clone());
+    let proposal = question.proposal().cloned();
+let incident = question.incident.clone();
     match proposal {
         Some(proposal) => fix::update::open_suggested(app, proposal, incident),
         None => app.notify("there is no edit that can become a fix"),

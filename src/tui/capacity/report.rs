@@ -89,7 +89,8 @@ fn requested(share: &Share, bounds: &Thresholds) -> Cell {
 }
 
 fn nodes(overview: &CapacityOverview, profile: &Profile) -> Section {
-    let (cluster, bounds) = (&overview.cluster, &profile.thresholds);
+    let cluster = &overview.cluster;
+let bounds = &profile.thresholds;
     let columns = vec![
         Column::new("CPU requested", "CPU requested", 0),
         Column::new("cores", "cores", 3),

@@ -123,7 +123,8 @@ fn on_edit(app: &mut App) {
     let Some(input) = &mut app.input else { return };
     input.completed = None;
     input.recalled = None;
-    let (kind, text) = (input.kind, input.text.clone());
+    let kind = input.kind;
+let text = input.text.clone();
     match (kind, app.stack.last_mut()) {
         (InputKind::Filter, Some(Screen::Capacity(screen))) => screen.set_filter(&text),
         (InputKind::Filter, _) => edit_filter(app, &text),

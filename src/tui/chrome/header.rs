@@ -275,7 +275,8 @@ fn incident_counts(app: &App, long: bool) -> Vec<Part> {
 /// Returns the incident counts and what limits them. The namespace is shortened so that the counts
 /// fit in `room`.
 fn counts(app: &App, long: bool, room: usize) -> Vec<Part> {
-    let (theme, inventory) = (&app.theme, &app.inventory);
+    let theme = &app.theme;
+let inventory = &app.inventory;
     let mut parts: Vec<Part> = Vec::from_iter(requests::view::count(app));
     parts.extend(incident_counts(app, long));
     if let Some(name) = &app.namespace {
@@ -293,7 +294,8 @@ fn counts(app: &App, long: bool, room: usize) -> Vec<Part> {
 
 /// Returns the healthy and total counts for each kind, with and without the word for healthy.
 fn shares(app: &App) -> (Vec<Part>, Vec<Part>) {
-    let (theme, inventory) = (&app.theme, &app.inventory);
+    let theme = &app.theme;
+let inventory = &app.inventory;
     let pvcs = inventory.claims.iter();
     let pvcs = pvcs.filter(|pvc| app.shows_namespace(pvc.meta.namespace()));
     let pvcs = pvcs.map(|pvc| &*pvc.phase == "Bound");

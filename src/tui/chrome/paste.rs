@@ -24,7 +24,8 @@ pub(super) fn into_command(typed: &str, pasted: &str) -> Result<String, PasteErr
     let mut rest = text.chars().peekable();
     let mut line = String::new();
     let mut quote = None;
-    let (mut starts_word, mut has_ended) = (true, false);
+    let mut starts_word = true;
+let mut has_ended = false;
     while let Some(next) = rest.next() {
         match (next, quote) {
             ('\\', None | Some('"')) if rest.next_if_eq(&'\n').is_some() => continue,

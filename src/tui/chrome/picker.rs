@@ -238,7 +238,8 @@ pub(crate) fn playbooks(app: &mut App, playbooks: impl Iterator<Item = (String, 
             label,
             note,
         });
-    let (title, kind) = ("Playbook to check", PickerKind::Playbook);
+    let title = "Playbook to check";
+let kind = PickerKind::Playbook;
     app.picker = Some(Picker::new(title, kind, choices.collect(), None));
 }
 

@@ -85,7 +85,8 @@ impl Lines<'_> {
     }
 
     pub(super) fn metadata_and_events(&mut self, object: &Object) {
-        let (kind, meta) = (object.kind(), object.meta());
+        let kind = object.kind();
+let meta = object.meta();
         self.head("Object");
         if let Some(since) = meta.deleting.time() {
             self.field_at(

@@ -114,7 +114,8 @@ impl Writer {
             Value::Object(_) => self.inline(value),
             _ => Some(self.plain(value)),
         };
-        let (label, is_written) = (format!("{}{name}", "  ".repeat(depth)), text.is_some());
+        let label = format!("{}{name}", "  ".repeat(depth));
+let is_written = text.is_some();
         self.out
             .push(DetailLine::Entry(label, text.unwrap_or_default()));
         if !is_written {

@@ -149,10 +149,7 @@ impl Detail {
         if let Object::App(app) = &object {
             lines.app(app, &self.details, &self.toggled, self.wide);
         }
-        if let (
-            Object::Custom(_) | Object::ConfigMap(_) | Object::Secret(_),
-            Some((row, columns)),
-        ) = (&object, &self.remote.row)
+        if let Object::Custom(_) | Object::ConfigMap(_) | Object::Secret(_) = &object && let Some((row, columns)) = &self.remote.row
         {
             lines.server_row(row, columns);
         }

@@ -105,10 +105,8 @@ struct Heights<'a> {
 
 impl Heights<'_> {
     fn of(&mut self, range: std::ops::Range<usize>) -> usize {
-        let (first, names) = (
-            range.start,
-            label_width(&self.lines[range.clone()], self.width),
-        );
+        let first = range.start;
+let names = label_width(&self.lines[range.clone()], self.width);
         let height = |at: usize| match &self.lines[at] {
             DetailLine::Head(_) => 1 + usize::from(at > first),
             DetailLine::Link(..) | DetailLine::Tree { .. } => 1,
@@ -403,7 +401,8 @@ fn pair(
     let half = width.saturating_sub(10) / 2;
     let same = left == right;
     let rows = |text: Option<&Text>| text.map_or_else(Vec::new, |text| manifest_line(text, half));
-    let (left_rows, right_rows) = (rows(left), rows(right));
+    let left_rows = rows(left);
+let right_rows = rows(right);
     let side = |rows: &[String], at: usize, mark: &str, style: Style| {
         let mark = if same || at > 0 || rows.is_empty() {
             " "

@@ -68,7 +68,10 @@ struct CausePane<'a> {
 impl CausePane<'_> {
     /// Renders the pane, with as much evidence before the fix as leaves the fix on the screen.
     fn lines(&self, quote_lines: usize) -> Vec<Line<'static>> {
-        let (theme, guide, cause, width) = (&self.app.theme, self.guide, self.cause, self.width);
+        let theme = &self.app.theme;
+let guide = self.guide;
+let cause = self.cause;
+let width = self.width;
         let room = width.saturating_sub(3);
         let mut title = Vec::new();
         if self.is_only_cause {

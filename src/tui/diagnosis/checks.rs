@@ -84,7 +84,8 @@ pub(super) fn checks(
         }
     }
     if !folded.is_empty() {
-        let (count, key) = (counted(folded.len(), "check"), app.keys.key(Act::NextPane));
+        let count = counted(folded.len(), "check");
+let key = app.keys.key(Act::NextPane);
         lines.push(Line::from(vec![
             Span::styled(" ● ", theme.good()),
             Span::styled(format!("{count} passed: {key} opens"), theme.dim()),

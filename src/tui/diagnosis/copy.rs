@@ -28,11 +28,10 @@ pub(crate) fn request(app: &mut App) {
 pub(crate) fn on_reply(app: &mut App, result: Result<Box<EvidenceBundle>, String>) {
     match result {
         Ok(evidence) => {
-            let (subject, text) = (evidence.subject.short(), evidence.markdown());
-            let (pieces, size) = (
-                counted(evidence.pieces.len(), "piece"),
-                text.len().div_ceil(1000),
-            );
+            let subject = evidence.subject.short();
+let text = evidence.markdown();
+            let pieces = counted(evidence.pieces.len(), "piece");
+let size = text.len().div_ceil(1000);
             app.notify(format!(
                 "copied the evidence for {subject}: {pieces}, {size} kB"
             ));

@@ -174,7 +174,8 @@ pub(super) fn fix(
     width: usize,
 ) -> (Vec<Line<'static>>, Vec<Line<'static>>) {
     let room = width.saturating_sub(3);
-    let (theme, selected) = (&app.theme, steps::selected(app, guide));
+    let theme = &app.theme;
+let selected = steps::selected(app, guide);
     let marked = |step, head: Span<'static>| {
         if selected == Some(step) {
             Span::styled(SELECTED, theme.accent())

@@ -26,7 +26,8 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, incident: &Inci
         None => ("Cause unknown".to_owned(), ""),
     };
     let inner = panel(frame, area, theme, &title, id, false);
-    let (width, height) = (usize::from(inner.width), usize::from(inner.height));
+    let width = usize::from(inner.width);
+let height = usize::from(inner.height);
     let lines = match incident.is_alert() {
         true => alerts::view::stand_alone(app, &incident.subject, width),
         false => summary(app, incident, width, height),

@@ -115,7 +115,8 @@ pub(crate) fn perform(app: &mut App, act: Act) -> bool {
     let Some(Screen::Guide(guide)) = app.stack.last() else {
         return false;
     };
-    let (steps, chosen) = (all(app, guide), selected(app, guide));
+    let steps = all(app, guide);
+let chosen = selected(app, guide);
     let at = steps.iter().position(|step| Some(*step) == chosen);
     let arrows_select = !guide.checks_focused
         && guide

@@ -35,7 +35,8 @@ pub(super) fn lines(theme: &Theme, diff: &str, room: usize) -> Vec<Line<'static>
             *before += usize::from(sign != "+");
             *after += usize::from(sign != "-");
             let text = clean(text);
-            let (mut rest, mut number) = (&*text, number.to_string());
+            let mut rest = &*text;
+let mut number = number.to_string();
             loop {
                 let part = row(rest, room.saturating_sub(GUTTER).max(1));
                 out.push(Line::from(vec![

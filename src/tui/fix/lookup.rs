@@ -41,9 +41,11 @@ pub(crate) fn request(app: &mut App) {
     if is_requested {
         return;
     }
-    let (inventory, diagnosis) = (Box::new(app.inventory.clone()), Box::new(diagnosis.clone()));
+    let inventory = Box::new(app.inventory.clone());
+let diagnosis = Box::new(diagnosis.clone());
     let job = FixJob::Locate(inventory, diagnosis, guide.cause, app.now);
-    let (cause, object) = (Text::from(&*cause.id), cause.object.clone());
+    let object = cause.object.clone();
+let cause = Text::from(&*cause.id);
     let id = app.next_id();
     app.outbox.push(Job::Fix(FixRequest { id, job }));
     if let Some(Screen::Guide(guide)) = app.stack.last_mut() {

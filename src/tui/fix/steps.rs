@@ -79,7 +79,8 @@ fn sync(app: &App, fix: &Fix) -> (Mark, String) {
     let Some(commit) = fix.pushed().map(short_revision) else {
         return (Mark::Later, name);
     };
-    let (refresh, sync) = (app.keys.key(Act::FixRefresh), app.keys.key(Act::FixSync));
+    let refresh = app.keys.key(Act::FixRefresh);
+let sync = app.keys.key(Act::FixSync);
     let (mark, state) = match &fix.rollout {
         Rollout::Unknown => (Mark::Unknown, "cannot be read".into()),
         Rollout::Unseen(revision) if revision.is_empty() => (

@@ -148,7 +148,8 @@ pub(crate) fn is_deleting_class(app: &App, object: &ObjectRef) -> bool {
 
 /// Returns the fix for one cause of a diagnosis.
 pub(super) fn of_cause(app: &App, diagnosis: &Conclusion, index: usize) -> Option<Fix> {
-    let (scan, cause) = (app.scans.found.as_ref()?, diagnosis.causes.get(index)?);
+    let scan = app.scans.found.as_ref()?;
+let cause = diagnosis.causes.get(index)?;
     let find = |test: &dyn Fn(&Incident) -> bool| scan.incidents.iter().find(|one| test(one));
     let incident = find(&|one| one.root == cause.object && *one.cause == *cause.id)
         .or_else(|| find(&|one| one.subject == diagnosis.subject))
@@ -283,7 +284,8 @@ pub(crate) fn on_reply(app: &mut App, FixReply { id, result }: FixReply) {
 /// Follows the fixes, and discards those that are neither open nor have anything left to observe.
 pub(crate) fn observe(app: &mut App) {
     for (id, mut fix) in std::mem::take(&mut app.fixes) {
-        let (was_synced, was_resolved) = (fix.rollout == Rollout::Synced, fix.is_resolved);
+        let was_synced = fix.rollout == Rollout::Synced;
+let was_resolved = fix.is_resolved;
         watch::observe(&mut fix, app);
         if fix.rollout == Rollout::Synced
             && !was_synced

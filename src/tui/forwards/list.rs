@@ -151,7 +151,8 @@ pub(crate) fn lines(
     room: usize,
     height: usize,
 ) -> (String, Vec<Line<'static>>) {
-    let (theme, cursor) = (&app.theme, clamped(app, cursor));
+    let theme = &app.theme;
+let cursor = clamped(app, cursor);
     let title = format!("port-forwards · {}", app.forwards.len());
     if app.forwards.is_empty() {
         let key = app.keys.key(Act::PortForward);
@@ -166,7 +167,8 @@ pub(crate) fn lines(
         let row: Vec<String> = row.iter().zip(widths).map(fitted).collect();
         pad(&format!(" {mark} {}", row.join("  ")), room, false)
     };
-    let (mut lines, mut selected_end) = (Vec::new(), 0);
+    let mut lines = Vec::new();
+let mut selected_end = 0;
     for (at, (forward, row)) in app.forwards.iter().zip(&rows).enumerate() {
         lines.push(if at == cursor {
             Line::styled(row_text('▶', row), theme.selected())

@@ -76,7 +76,8 @@ pub(crate) fn key(app: &mut App, key: KeyEvent, mut dialog: Box<PortDialog>) {
     match key.code {
         KeyCode::Esc => return,
         KeyCode::Enter => {
-            let (command, chosen) = (dialog.command.clone(), dialog.chosen());
+            let command = dialog.command.clone();
+let chosen = dialog.chosen();
             match command.with_ports(chosen.split_whitespace()) {
                 Ok(command) => return start(app, command),
                 Err(_) if chosen.trim().is_empty() => app.notify("type a port, such as 8080:80"),

@@ -88,7 +88,8 @@ pub(super) fn debug_container(
     has_shell: bool,
     now: Time,
 ) -> Vec<Launch> {
-    let (kind, key) = (target.object.kind.to_lowercase(), &target.object.key);
+    let kind = target.object.kind.to_lowercase();
+let key = &target.object.key;
     let name = format!("{kind}/{}", key.name);
     let mut arguments = vec!["oc", "debug", "-n", &key.namespace, &name, "-c", container];
     arguments.extend((!has_shell).then_some(DEBUG_IMAGE));
@@ -111,7 +112,8 @@ pub(super) fn debug_container(
 }
 
 fn ephemeral_container(pod: &Key, container: &str) -> Launch {
-    let (name, target) = (format!("pod/{}", pod.name), format!("--target={container}"));
+    let name = format!("pod/{}", pod.name);
+let target = format!("--target={container}");
     let place = ["kubectl", "debug", "-it", "-n", &pod.namespace, &name];
     let arguments = [
         &place[..],
@@ -126,7 +128,8 @@ fn ephemeral_container(pod: &Key, container: &str) -> Launch {
 fn copy(pod: &Key, container: &str, has_pvc: bool, now: Time) -> Launch {
     let prefix = cut(&pod.name, COPY_PREFIX).trim_end_matches(['-', '.']);
     let copy = format!("{prefix}-debug-{}", now.strftime("%H%M%S"));
-    let (name, copy_to) = (format!("pod/{}", pod.name), format!("--copy-to={copy}"));
+    let name = format!("pod/{}", pod.name);
+let copy_to = format!("--copy-to={copy}");
     let mut arguments = vec!["kubectl", "debug", "-it", "-n", &pod.namespace, &name];
     arguments.extend(["-c", container, &copy_to, "--profile=baseline"]);
     // a ReadWriteOnce volume can be mounted on one node only

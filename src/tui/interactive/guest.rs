@@ -20,7 +20,8 @@ pub(super) fn open(app: &mut App, guest: Guest) {
         }
         _ if guest.template => return app.notify(format!("no shell: {title} is a template")),
         _ => {
-            let (status, key) = (guest.status_label(), app.keys.key(Act::Change));
+            let status = guest.status_label();
+let key = app.keys.key(Act::Change);
             return app.notify(format!(
                 "no shell: {title} is not running ({status}); press {key} for its actions"
             ));

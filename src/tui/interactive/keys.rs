@@ -99,7 +99,8 @@ fn enter(app: &mut App, purpose: Purpose, target: &Containers, container: &Text)
             commands::shell(&pod.meta.key, container)
         }
         (Purpose::Shell, Some(pod)) => {
-            let (pod, state) = (pod.meta.name(), target.describe(container));
+            let pod = pod.meta.name();
+let state = target.describe(container);
             let problem = format!("container {container} of pod {pod} is not running ({state})");
             return suggest_debug(app, &problem);
         }

@@ -101,7 +101,8 @@ fn search(app: &mut App, object: ObjectRef, checked: Option<PlaybookRun>) {
     let states = app.inventory.proxmox.values();
     let guests = states.flat_map(|state| &state.guests).cloned().collect();
     app.notify(format!("reading the playbooks of {} …", guest.title()));
-    let (id, selected) = (app.next_id(), current(app));
+    let id = app.next_id();
+let selected = current(app);
     let playbooks = &mut app.interactive.playbooks;
     playbooks.guest = Some(object);
     playbooks.search = Some(Search {

@@ -82,7 +82,8 @@ impl Containers {
             Some(ContainerState::Waiting { reason, .. }) => &**reason != "PodInitializing",
             Some(ContainerState::Unknown) | None => false,
         };
-        let (main, init) = (&self.spec.containers, &self.spec.init_containers);
+        let main = &self.spec.containers;
+let init = &self.spec.init_containers;
         let main = main.iter().map(|container| container.name.clone());
         let init = init.iter().map(|container| container.name.clone());
         main.chain(init.filter(is_active)).collect()

@@ -29,7 +29,8 @@ fn on_ended(app: &mut App, status: ExitStatus, took: Duration) {
     let Some(launch) = app.interactive.running.take() else {
         return;
     };
-    let (program, duration) = (launch.program(), seconds(took.as_secs()));
+    let program = launch.program();
+let duration = seconds(took.as_secs());
     let mut notice = vec![if status.success() {
         format!("{program} ended after {duration}")
     } else {

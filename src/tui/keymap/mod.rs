@@ -95,7 +95,8 @@ impl Keymap {
         for binding in overridden {
             let key = changes.get(binding.name).map_or("", String::as_str);
             if let Some(taken) = map.bind(binding, key)? {
-                let (taken, name) = (taken.to_owned(), binding.name.to_owned());
+                let taken = taken.to_owned();
+let name = binding.name.to_owned();
                 return Err(KeyError::Taken(key.into(), taken, name));
             }
         }

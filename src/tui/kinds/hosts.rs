@@ -107,7 +107,8 @@ pub(crate) fn pve_level(inventory: &Inventory, profile: &Profile, node: &PveNode
 /// Returns the used fraction, if both amounts are known.
 #[allow(clippy::cast_precision_loss)] // only a ratio
 pub(crate) fn used_fraction(used: Option<u64>, total: Option<u64>) -> Option<f64> {
-    let (used, all) = (used?, total?);
+    let used = used?;
+let all = total?;
     (all > 0).then(|| used as f64 / all as f64)
 }
 
@@ -319,7 +320,7 @@ impl Lines<'_> {
         };
         self.field("updates", updates);
         self.field("processor", &*node.cpu_model);
-        if let (Some(cores), Some(cpu)) = (node.cores, node.cpu) {
+        if let Some(cores) = node.cores && let Some(cpu) = node.cpu {
             self.field(
                 "cpu",
                 format!("{:.0}% of {cores} threads used", cpu * 100.0),

@@ -189,8 +189,10 @@ impl Lines<'_> {
     pub(crate) fn node(&mut self, node: &Node) {
         self.head("Status");
         self.columns(&NODES, node);
-        let (cpu, memory) = (node.allocatable.cpu(), node.allocatable.memory());
-        let (cpu, memory) = (amount("cpu", cpu), amount("memory", memory));
+        let cpu = node.allocatable.cpu();
+let memory = node.allocatable.memory();
+        let cpu = amount("cpu", cpu);
+let memory = amount("memory", memory);
         self.field("allocatable", format!("cpu {cpu}, memory {memory}"));
         self.node_history(node);
         self.if_lost(node);

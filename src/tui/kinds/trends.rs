@@ -25,7 +25,8 @@ pub(super) fn load_cell<'a>(
     let Some(load) = trends::node_load(source.inventory, node, CELLS, source.now) else {
         return Cell::number("", -1.0);
     };
-    let (shares, span) = (shares(&load), age(Some(load.start), source.now));
+    let shares = shares(&load);
+let span = age(Some(load.start), source.now);
     let text = format!("{} {span:>3}", sparkline(shares));
     Cell::number(text, peak(shares).unwrap_or(-1.0))
 }

@@ -217,7 +217,8 @@ impl Lines<'_> {
 
     /// Adds the details of a `VirtualMachineInstanceMigration`.
     pub(crate) fn migration(&mut self, migration: &Migration) {
-        let (inventory, namespace) = (self.inventory, migration.meta.namespace());
+        let inventory = self.inventory;
+let namespace = migration.meta.namespace();
         let vmi = inventory.vmis.find(namespace, &migration.vmi);
         let vmi = vmi.map(|vmi| &**vmi);
         self.head("Status");

@@ -33,7 +33,8 @@ pub(crate) fn read_then(app: &mut App, objects: Vec<ObjectRef>, then: AfterReadi
     {
         return proceed(app, objects, then, Supplement::default());
     }
-    let (id, inventory) = (app.next_id(), Box::new(app.inventory.clone()));
+    let id = app.next_id();
+let inventory = Box::new(app.inventory.clone());
     app.outbox
         .push(Job::Supplement(id, inventory, objects.clone()));
     app.modal = Some(Modal::Reading(Box::new(Reading { id, objects, then })));

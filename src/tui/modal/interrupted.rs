@@ -86,7 +86,8 @@ fn change_lines(
     intent: &Record,
     width: usize,
 ) -> Vec<Line<'static>> {
-    let (theme, room) = (&app.theme, width.saturating_sub(4));
+    let theme = &app.theme;
+let room = width.saturating_sub(4);
     let settled = list.results.iter().find(|result| result.id == intent.id);
     let mark = if settled.is_some() { " ● " } else { " ? " };
     let when = app.localize(&intent.moment());

@@ -15,9 +15,12 @@ pub(crate) fn request_action(app: &mut App, request: ActionRequest) {
         app.notify(reason.to_string());
         return;
     }
-    let (inventory, profile) = (&app.inventory, &app.profile);
-    let (objects, resources) = (&request.objects, &request.resources);
-    let (supplement, action) = (&request.supplement, request.operation);
+    let inventory = &app.inventory;
+let profile = &app.profile;
+    let objects = &request.objects;
+let resources = &request.resources;
+    let supplement = &request.supplement;
+let action = request.operation;
     let planned = match request.snapshot.as_deref() {
         None => plan_change(
             inventory, supplement, profile, action, objects, resources, app.now,

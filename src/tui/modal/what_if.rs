@@ -308,7 +308,8 @@ fn node_lines(app: &App, answer: &Answer, room: usize, max_nodes: usize) -> Vec<
         lines.push(row(theme, level, name, shares, placement.count));
     }
     let bounds = [bounds.cluster_warning, bounds.cluster_critical];
-    let (before, after) = (&answer.before, &answer.after);
+    let before = &answer.before;
+let after = &answer.after;
     let shares = [
         change_bar(theme, cells, [&before.cpu, &after.cpu], bounds),
         change_bar(theme, cells, [&before.memory, &after.memory], bounds),
@@ -356,10 +357,12 @@ fn change_bar(
     [before, after]: [&Share; 2],
     [warning, critical]: [f64; 2],
 ) -> Vec<Span<'static>> {
-    let (now, then) = (before.requested_share(), after.requested_share());
+    let now = before.requested_share();
+let then = after.requested_share();
     let cells = u16::try_from(cells).unwrap_or(4);
     let mut spans = bar(theme, cells, then, now, warning);
-    let (from, to) = (percent(now), percent(then));
+    let from = percent(now);
+let to = percent(then);
     let figures = if from == to {
         to.trim().to_owned()
     } else {

@@ -218,7 +218,8 @@ fn lines_of(
     let rest = width.saturating_sub(INDENT + names + syncs + healths);
     let text = explanation(app, application, &object);
     let (beside, below) = if cells(&text) > rest && free_rows > 0 {
-        let (indent, rows) = (" ".repeat(INDENT), free_rows.min(MAX_LINES));
+        let indent = " ".repeat(INDENT);
+let rows = free_rows.min(MAX_LINES);
         let below = hanging(&indent, &clean(&text), app.theme.dim(), width, rows);
         (String::new(), below.map(PaneLine::plain).collect())
     } else {

@@ -94,7 +94,8 @@ fn column(frame: &mut Frame<'_>, area: Rect, app: &App, rows: Vec<Vec<usize>>) -
             .reduce(HeightRequest::beside)
     });
     let heights = heights(&Vec::from_iter(needs), area.height);
-    let (mut y, mut drawn) = (area.y, PaneAreas::new());
+    let mut y = area.y;
+let mut drawn = PaneAreas::new();
     for (row, height) in rows.into_iter().zip(heights) {
         for (number, place, mut pane) in row {
             let place = Rect { y, height, ..place };
@@ -108,7 +109,8 @@ fn column(frame: &mut Frame<'_>, area: Rect, app: &App, rows: Vec<Vec<usize>>) -
 
 fn request(app: &App, number: usize, pane: &Pane, width: u16) -> HeightRequest {
     let count = |lines: usize| u16::try_from(lines).unwrap_or(u16::MAX).min(1000);
-    let (rows, spare) = (preferred_height(pane, width), count(pane.spare));
+    let rows = preferred_height(pane, width);
+let spare = count(pane.spare);
     let cut = count(
         pane.lines
             .iter()
@@ -153,7 +155,8 @@ fn request(app: &App, number: usize, pane: &Pane, width: u16) -> HeightRequest {
 fn expand(app: &App, number: usize, pane: &mut Pane, room: Rect) {
     let rows = usize::from(room.height.saturating_sub(2));
     let free_rows = rows.saturating_sub(pane.lines.len() - pane.spare);
-    let (width, limit) = (inside(&room), object_limit(app, number, room.height));
+    let width = inside(&room);
+let limit = object_limit(app, number, room.height);
     match number {
         // the history is shown for all nodes or for none
         NODES => pane.settle_spare(free_rows),

@@ -23,7 +23,8 @@ use crate::{
 const MAX_ROWS: usize = 8;
 
 pub(super) fn paused(app: &App, width: usize) -> Vec<PaneLine> {
-    let (theme, key) = (&app.theme, app.keys.key(Act::Restore));
+    let theme = &app.theme;
+let key = app.keys.key(Act::Restore);
     let hint = if key.is_empty() || app.glass.seal().is_some() {
         String::new()
     } else {
@@ -45,7 +46,8 @@ pub(super) fn paused(app: &App, width: usize) -> Vec<PaneLine> {
 }
 
 pub(super) fn lines(app: &App, width: usize) -> Vec<PaneLine> {
-    let (theme, log) = (&app.theme, &app.incidents.log);
+    let theme = &app.theme;
+let log = &app.incidents.log;
     let line = |mark, text: &str, remark: &str, object| {
         PaneLine::about(
             row(theme, mark, Span::styled(text, theme.dim()), remark, width),

@@ -165,7 +165,8 @@ fn host_line(app: &App, state: &PveState, node: &PveNode, width: u16) -> PaneLin
 
 /// Renders the usage of one host resource, with a bar `cells` wide.
 fn share(app: &App, label: &str, share: Option<f64>, cells: usize) -> Vec<Span<'static>> {
-    let (theme, bounds) = (&app.theme, &app.profile.thresholds);
+    let theme = &app.theme;
+let bounds = &app.profile.thresholds;
     let cells = u16::try_from(cells).unwrap_or_default();
     let mut spans = vec![Span::styled(format!("{label} "), theme.dim())];
     spans.extend(bar(theme, cells, share, share, bounds.blade_warning));
@@ -225,7 +226,8 @@ fn line(
     width: u16,
 ) -> PaneLine {
     let theme = &app.theme;
-    let (level, host) = (guest_level(state, guest), &guest.host);
+    let level = guest_level(state, guest);
+let host = &guest.host;
     let (symbol, style) = theme.symbol(level);
     let memory = guest.memory_max.map_or_else(|| "-".into(), bytes);
     let cores = guest

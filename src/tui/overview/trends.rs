@@ -39,13 +39,11 @@ pub(super) fn sparklines(
         return Vec::new();
     }
     let dim = app.theme.dim();
-    let (mut has_history, mut lines) = (
-        false,
-        vec![PaneLine::plain(Line::styled(
+    let mut has_history = false;
+let mut lines = vec![PaneLine::plain(Line::styled(
             format!("{}usage and peak", " ".repeat(indent)),
             dim,
-        ))],
-    );
+        ))];
     for capacity in &app.derived.totals.nodes {
         let name = pad(&name(capacity), indent - INDENT, false);
         let mut spans = vec![Span::styled(format!("   {name}"), dim)];
@@ -106,7 +104,8 @@ pub(super) fn forecast_brief(app: &App) -> Option<Span<'static>> {
 }
 
 pub(super) fn forecast_line(app: &App, forecast: &FillForecast, width: usize) -> PaneLine {
-    let (theme, bounds) = (&app.theme, &app.profile.thresholds);
+    let theme = &app.theme;
+let bounds = &app.profile.thresholds;
     let (name, measured) = match &forecast.store {
         Store::Claim(key) => (key.to_string(), app.inventory.volume_usage.get(key)),
         pool => (pool.to_string(), None),

@@ -26,7 +26,8 @@ impl Terms {
     /// Parses a filter. A term that is not a regular expression is taken as plain text, and the
     /// first such error is returned too.
     pub(super) fn parse(text: &str, finds_json_fields: bool) -> (Self, Option<PatternError>) {
-        let (mut terms, mut error) = (Vec::new(), None);
+        let mut terms = Vec::new();
+let mut error = None;
         let mut rest = text.trim_start();
         while !rest.is_empty() {
             let excluded = rest.strip_prefix('!');
@@ -108,7 +109,8 @@ impl TextView {
     pub(super) fn change_filter(&mut self, change: impl FnOnce(&mut Filter)) {
         change(&mut self.filter);
         let place_of = |at: usize| self.lines.get(at).map(Entry::place);
-        let (top, current) = (place_of(self.offset), self.current.and_then(place_of));
+        let top = place_of(self.offset);
+let current = self.current.and_then(place_of);
         let mut shown = std::mem::take(&mut self.lines);
         let mut hidden = std::mem::take(&mut self.hidden);
         while let Some(mut line) = older(&mut shown, &mut hidden).pop_front() {

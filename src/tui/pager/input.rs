@@ -40,7 +40,8 @@ fn top_log(stack: &mut [Screen]) -> Option<&mut TextView> {
 
 /// Handles an action on a log. Returns `false` if it has its usual meaning.
 pub(crate) fn perform(app: &mut App, act: Act) -> bool {
-    let (now, log_time) = (app.now, app.local(app.log_time()));
+    let now = app.now;
+let log_time = app.local(app.log_time());
     let Some(view) = top_log(&mut app.stack) else {
         return false;
     };

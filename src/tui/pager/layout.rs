@@ -39,7 +39,8 @@ impl TextView {
         if !self.wrap || self.width == 0 {
             return self.formatted(line).map_or(1, |texts| texts.len());
         }
-        let (texts, width) = (self.styled(line), self.text_width());
+        let texts = self.styled(line);
+let width = self.text_width();
         texts.iter().map(|styled| rows(&styled.text, width)).sum()
     }
 

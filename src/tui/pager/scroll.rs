@@ -19,7 +19,8 @@ impl TextView {
             return list.move_cursor(by);
         }
         self.settle(page);
-        let (from, end) = ((self.offset, self.hidden_rows), self.end_position(page));
+        let from = (self.offset, self.hidden_rows);
+let end = self.end_position(page);
         let to = match by {
             isize::MIN => (0, 0),
             isize::MAX => end,

@@ -142,7 +142,8 @@ impl TextView {
     /// Inserts sorted lines, each after those that are not newer. Only they are filtered and
     /// searched. The screen stays on its lines.
     pub(super) fn merge(&mut self, added: Vec<Entry>) {
-        let (mut shown, mut hidden) = (Vec::new(), Vec::new());
+        let mut shown = Vec::new();
+let mut hidden = Vec::new();
         for mut entry in added {
             entry.serial = self.received;
             self.received += 1;

@@ -81,7 +81,8 @@ impl TemplateList {
 
     /// Returns a label such as `12 patterns in 840 lines`.
     pub(super) fn label(&self) -> String {
-        let (listed, total) = (self.catalog.listed.len(), self.catalog.total);
+        let listed = self.catalog.listed.len();
+let total = self.catalog.total;
         let all = format!(
             "{} in {}",
             counted(total, "pattern"),

@@ -85,7 +85,8 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, view: &mut Text
 
 /// Shows on the bottom border what the log is limited to.
 fn draw_limits(frame: &mut Frame<'_>, inner: Rect, app: &App, view: &TextView) {
-    let (filter, range) = (&view.filter, view.log.as_ref().and_then(|log| log.range));
+    let filter = &view.filter;
+let range = view.log.as_ref().and_then(|log| log.range);
     let terms = Some(&filter.terms.text).filter(|text| !text.is_empty());
     let limits = [
         range.map(|range| range.label(&app.local(app.log_time()))),
@@ -128,7 +129,8 @@ fn empty_text(app: &App, view: &TextView) -> String {
 /// Draws the lines from the scroll offset. Returns the row after the last one drawn, and the number
 /// of text lines on or above the screen.
 fn draw_lines(frame: &mut Frame<'_>, inner: Rect, app: &App, view: &TextView) -> (u16, usize) {
-    let (mut y, mut hidden) = (inner.y, view.hidden_rows);
+    let mut y = inner.y;
+let mut hidden = view.hidden_rows;
     for (at, line) in view.lines.iter().enumerate().skip(view.offset) {
         let texts = view.styled(line);
         let marks: Vec<_> = texts.iter().map(|text| marks(view, &text.text)).collect();
@@ -221,8 +223,8 @@ fn state(view: &TextView) -> String {
 
 /// Returns the part of a text that each of its rows shows: several if it is wrapped.
 fn row_ranges<'a>(view: &'a TextView, text: &'a str) -> impl Iterator<Item = Range<usize>> + 'a {
-    let (shown, width): (fn(&str, usize) -> &str, _) =
-        (if view.wrap { row } else { cut }, view.text_width());
+    let shown: fn(&str, usize) -> &str = if view.wrap { row } else { cut };
+let width = view.text_width();
     let range_at = move |from: usize| from..from + shown(&text[from..], width).len();
     let first = text.char_indices().nth(view.sideways);
     let first = range_at(first.map_or(text.len(), |(at, _)| at));
@@ -295,7 +297,8 @@ fn piece(
 ) -> Vec<Span<'static>> {
     let mut spans = Vec::new();
     for (part, style) in parts {
-        let (start, end) = (part.start.max(piece.start), part.end.min(piece.end));
+        let start = part.start.max(piece.start);
+let end = part.end.min(piece.end);
         let Some(inside) = text.get(start..end).filter(|inside| !inside.is_empty()) else {
             continue;
         };

@@ -21,7 +21,8 @@ pub(crate) fn on_arrival(app: &mut App, arrival: Arrival) {
         Err(reason) => return arrival.refuse(reason),
     };
     let (submission, ticket) = arrival.accept();
-    let (id, client) = (app.next_id(), submission.origin.client_name());
+    let id = app.next_id();
+let client = submission.origin.client_name();
     tracing::info!(client, "change requested");
     app.requests.all.push(PendingRequest {
         id,
@@ -38,7 +39,8 @@ pub(crate) fn on_arrival(app: &mut App, arrival: Arrival) {
 /// Returns the reason why this console takes no request from that origin.
 fn mismatch(app: &App, origin: &Origin) -> Option<String> {
     let identity = &app.inventory.identity;
-    let (context, wanted) = (&*identity.context, &origin.context);
+    let context = &*identity.context;
+let wanted = &origin.context;
     let is_alias = origin.aliases.iter().any(|alias| alias == context);
     if !context.is_empty() && context != wanted && !is_alias {
         return Some(format!(

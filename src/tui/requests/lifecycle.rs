@@ -134,7 +134,7 @@ pub(crate) fn settle(app: &mut App) {
             on_lapse(app, &request);
             continue;
         }
-        if let (Stage::Open, Some(Modal::Confirm(dialog))) = (request.stage, &app.modal)
+        if let Stage::Open = request.stage && let Some(Modal::Confirm(dialog)) = &app.modal
             && let DryRun::Refused(reason) = &dialog.change.summary().dry_run
         {
             request.objection = Some(reason.clone());

@@ -104,7 +104,8 @@ impl Arguments {
 
 /// Splits a line as a shell does, but a `/filter` keeps its quotes and backslashes.
 fn split(line: &str) -> Option<Vec<String>> {
-    let (mut quote, mut is_escaped) = (None, false);
+    let mut quote = None;
+let mut is_escaped = false;
     let ends_word = |next: char| {
         match (next, quote) {
             _ if is_escaped => is_escaped = false,

@@ -32,7 +32,8 @@ pub(crate) fn forbidden(resource: &Resource) -> Option<String> {
         }
         None => "Request that permission.".into(),
     };
-    let (verb, resource) = (&denial.verb, &denial.resource);
+    let verb = &denial.verb;
+let resource = &denial.resource;
     let text = format!("⊘ Forbidden: cannot {verb} {resource} {place}. {advice}");
     Some(clean(&text).into_owned())
 }

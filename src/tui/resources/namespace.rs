@@ -77,7 +77,8 @@ let Some(selected) = selected else {
         Freshness::Stale { why, retry, .. }
             if app.inventory.why_not_read(kind, selected).is_some() =>
         {
-            let (why, retry) = (why.clone(), *retry);
+            let why = why.clone();
+let retry = *retry;
             Freshness::Unreachable { why, retry }
         }
         other => other.clone(),

@@ -123,7 +123,8 @@ fn with_symbols(text: &str) -> String {
 fn rows(text: &str, width: usize) -> Vec<Range<usize>> {
     // each byte keeps its place, and a symbol takes one cell
     let text = text.replace(['\t', '\r'], " ");
-    let (mut rows, mut from) = (Vec::new(), 0);
+    let mut rows = Vec::new();
+let mut from = 0;
     for line in text.split_terminator('\n') {
         let end = from + line.len();
         loop {

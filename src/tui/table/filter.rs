@@ -117,7 +117,8 @@ fn matches(
     table: &Searched<'_>,
     cache: &mut FilterCache,
 ) -> bool {
-    let (results, cells) = (&mut cache.results[row as usize], table.cells);
+    let results = &mut cache.results[row as usize];
+let cells = table.cells;
     match &term.test {
         Test::Labels(selector) => results.get_or_test(own_bit(index), || {
             cells
@@ -161,7 +162,8 @@ impl FuzzyWord {
         table: &Searched<'_>,
         cache: &mut FilterCache,
     ) {
-        let (mut matcher, mut buffer) = (Matcher::new(Config::DEFAULT), Vec::new());
+        let mut matcher = Matcher::new(Config::DEFAULT);
+let mut buffer = Vec::new();
         let Searched { columns, cells, .. } = *table;
         rows.retain(|row| {
             cache.results[*row as usize].get_or_test(fuzzy_bit(index), || {
@@ -180,7 +182,8 @@ impl FuzzyWord {
 
     fn marks(&self, text: &str) -> Vec<Range<usize>> {
         let mut matcher = Matcher::new(Config::DEFAULT);
-        let (mut buffer, mut indices) = (Vec::new(), Vec::new());
+        let mut buffer = Vec::new();
+let mut indices = Vec::new();
         let name = Utf32Str::new(text, &mut buffer);
         let score = self.pattern.indices(name, &mut matcher, &mut indices);
         if !text.is_ascii() || score < Some(self.min_score) {

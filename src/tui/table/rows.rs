@@ -121,7 +121,8 @@ impl<T> List<T> {
 
     /// Replaces the objects that have changed, and returns the difference.
     fn reload(&mut self, source: &TableData<'_>, removed: Option<&mut Vec<ObjectRef>>) -> Diff {
-        let (spec, old) = (self.spec, &self.objects);
+        let spec = self.spec;
+let old = &self.objects;
         let (diff, added) = Diff::between(old, spec.cacheable, |row| {
             (spec.each)(source, self.view, row)
         });
@@ -191,7 +192,9 @@ impl<T: Send + Sync> Listing for List<T> {
         removed: Option<&mut Vec<ObjectRef>>,
     ) {
         let diff = self.reload(source, removed);
-        let (spec, objects, columns) = (self.spec, &self.objects, self.fields.columns());
+        let spec = self.spec;
+let objects = &self.objects;
+let columns = self.fields.columns();
         let cells = ListCells {
             spec,
             fields: &self.fields,

@@ -115,7 +115,8 @@ pub(crate) struct Stamp(Option<Time>, Option<u64>);
 impl Dependency {
     /// Returns the stamp of the cells' texts.
     pub(super) const fn text_stamp(self, source: &TableData<'_>) -> Stamp {
-        let (now, usage) = (Some(source.now), Some(source.inventory.amounts()));
+        let now = Some(source.now);
+let usage = Some(source.inventory.amounts());
         match self {
             Self::None => Stamp(None, None),
             Self::Clock => Stamp(now, None),

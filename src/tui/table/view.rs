@@ -320,7 +320,8 @@ fn loading_progress(freshness: &Freshness) -> Option<String> {
     let Freshness::Loading(seen, Some(all)) = freshness else {
         return None;
     };
-    let (seen, all) = (u64::try_from(*seen).ok()?, u64::try_from(*all).ok()?);
+    let seen = u64::try_from(*seen).ok()?;
+let all = u64::try_from(*all).ok()?;
     let full = usize::try_from((BAR * seen.min(all)).checked_div(all)?).ok()?;
     let rest = usize::try_from(BAR).ok()?.saturating_sub(full);
     Some(format!(

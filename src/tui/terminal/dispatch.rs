@@ -72,12 +72,11 @@ fn burst_until(app: &mut App, link: &mut Link, first: Event, end: Instant) -> Re
 }
 
 fn handle(app: &mut App, link: &Link, event: Event) -> Redraw {
-    let (version, had_pods) = (app.version(), !app.inventory.pod_rows.is_empty());
+    let version = app.version();
+let had_pods = !app.inventory.pod_rows.is_empty();
     let is_awaited = event.is_awaited();
-    let (is_update, is_totals) = (
-        matches!(event, Event::Update(_)),
-        matches!(event, Event::Totals(_)),
-    );
+    let is_update = matches!(event, Event::Update(_));
+let is_totals = matches!(event, Event::Totals(_));
     let facts = app.inventory.facts();
     apply(app, event);
     send(app, link);
@@ -123,7 +122,8 @@ mod tests {
 
     #[tokio::test]
     async fn a_burst_ends_on_time_and_loses_no_event() {
-        let (mut app, (mut link, ui, _jobs)) = (app(), queues());
+        let mut app = app();
+let (mut link, ui, _jobs) = queues();
         for number in 1..1000 {
             ui.send(new_pod(number)).await.unwrap();
         }
@@ -145,7 +145,8 @@ mod tests {
 
     #[tokio::test]
     async fn totals_arrive_as_an_event_and_only_in_their_context() {
-        let (mut app, (mut link, mut ui, _jobs)) = (app(), queues());
+        let mut app = app();
+let (mut link, mut ui, _jobs) = queues();
         let drain = |app: &mut App, link: &mut Link| {
             while let Some(event) = link.try_recv() {
                 burst(app, link, event);
@@ -162,7 +163,8 @@ mod tests {
         assert_eq!(drain(&mut app, &mut link), 1);
         assert!(!app.needs_totals(), "nothing has changed");
 
-        let (late, previous) = (app.totals_job(), ui.clone());
+        let late = app.totals_job();
+let previous = ui.clone();
         ui.switch(switch_to("work")).await.unwrap();
         run(late, &previous).await;
         assert_eq!(drain(&mut app, &mut link), 0);

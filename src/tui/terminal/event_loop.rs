@@ -87,7 +87,8 @@ pub(crate) async fn run(
     let mut announcer = Announcer::default();
     let mut pace = Pace::new();
     let mut pressed = Instant::now();
-    let (mut dirty, mut at_once) = (true, true);
+    let mut dirty = true;
+let mut at_once = true;
     loop {
         while app.handover.is_some() || std::mem::take(&mut app.wants_suspend) {
             let handover = app.handover.take();
@@ -260,7 +261,7 @@ fn filter_response(
         Filtered::Key(key) => Some(Event::Key(key)),
         Filtered::Part => None,
         Filtered::Response(light) => {
-            if let (Some(light), Some(themes)) = (light, themes) {
+            if let Some(light) = light && let Some(themes) = themes {
                 let theme = if light { &themes.light } else { &themes.dark };
                 app.theme = theme.clone();
             }

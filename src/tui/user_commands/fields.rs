@@ -98,7 +98,8 @@ fn selector(object: &Object) -> Option<String> {
     let mut terms = pairs(&selector.labels);
     for requirement in selector.expressions.iter() {
         let values: Vec<&str> = requirement.values.iter().map(|value| &**value).collect();
-        let (key, values) = (&requirement.key, values.join(","));
+        let key = &requirement.key;
+let values = values.join(",");
         terms.push(match &*requirement.operator {
             "In" => format!("{key} in ({values})"),
             "NotIn" => format!("{key} notin ({values})"),

@@ -71,17 +71,14 @@ impl Caret {
     pub(crate) fn edit(&mut self, text: &mut String, key: KeyEvent) -> bool {
         use KeyCode::{Backspace, Char, Delete, End, Home, Left, Right};
         let (before, after) = self.split(text);
-        let (at, end) = (before.len(), text.len());
-        let (left, right) = (
-            at - before.chars().next_back().map_or(0, char::len_utf8),
-            at + after.chars().next().map_or(0, char::len_utf8),
-        );
+        let at = before.len();
+let end = text.len();
+        let left = at - before.chars().next_back().map_or(0, char::len_utf8);
+let right = at + after.chars().next().map_or(0, char::len_utf8);
         let word = before.trim_end().trim_end_matches(|c| c != ' ').len();
         let word_end = end - after.trim_start().trim_start_matches(|c| c != ' ').len();
-        let (control, alt) = (
-            key.modifiers.contains(KeyModifiers::CONTROL),
-            key.modifiers.contains(KeyModifiers::ALT),
-        );
+        let control = key.modifiers.contains(KeyModifiers::CONTROL);
+let alt = key.modifiers.contains(KeyModifiers::ALT);
         // What is deleted. An empty range only moves the cursor.
         let range = match (key.code, control, alt) {
             (Char(letter), false, false) => {
@@ -133,7 +130,8 @@ mod tests {
             ("abcBUD", ""),
             ("AHBFa", "a"),
         ] {
-            let (mut text, mut caret) = (String::new(), Caret::default());
+            let mut text = String::new();
+let mut caret = Caret::default();
             for key in keys.chars() {
                 let modifiers = if key.is_ascii_uppercase() {
                     KeyModifiers::CONTROL

@@ -142,7 +142,8 @@ impl Assistant {
         let (mut evidence, text) = question.into_parts();
         let limits = Limits::new(&evidence, &self.config.namespaces, self.max_bytes() / 2);
         let mut messages = vec![Message::User(text)];
-        let (mut conclusion, mut notes) = (None, Vec::new());
+        let mut conclusion = None;
+let mut notes = Vec::new();
         let max_rounds = self.config.max_rounds;
         for round in 1..=max_rounds {
             progress(AskPhase::Asking { round, max_rounds });

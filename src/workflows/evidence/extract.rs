@@ -47,7 +47,8 @@ fn write(entry: &Value) -> Option<String> {
     let mut by_detail = (2..=MAX_DEPTH).rev().map(at_depth);
     let fields = by_detail.find(|fields| fields.len() <= MAX_PATHS);
     let fields = join_truncated(&fields.unwrap_or_else(|| at_depth(2)), 2 * MAX_PATHS);
-    let (manager, operation) = (entry["manager"].as_str()?, entry["operation"].as_str()?);
+    let manager = entry["manager"].as_str()?;
+let operation = entry["operation"].as_str()?;
     let at = entry["time"]
         .as_str()
         .map(|time| format!(" at {time}"))
@@ -124,7 +125,8 @@ fn describe(block: &str, now: Time) -> Option<String> {
     let (_, certificate) = parse_x509_certificate(&der).ok()?;
     let time = |time: ASN1Time| Time::from_second(time.timestamp()).ok();
     let validity = certificate.validity();
-    let (from, until) = (time(validity.not_before)?, time(validity.not_after)?);
+    let from = time(validity.not_before)?;
+let until = time(validity.not_after)?;
     let state = match (now < from, until < now) {
         (true, _) => "is not valid yet",
         (_, true) => "has expired",

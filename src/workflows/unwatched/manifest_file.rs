@@ -72,7 +72,8 @@ impl Search<'_> {
             return;
         };
         if source.reference() != file.object {
-            let (generated, source) = (file.object.short(), source.reference().short());
+            let generated = file.object.short();
+let source = source.reference().short();
             file.explanation
                 .push(format!("{generated} is generated from {source}."));
         }
@@ -84,7 +85,8 @@ impl Search<'_> {
     }
 
     async fn through_application(&self, app: &App, file: &mut ManifestFile) {
-        let (name, sources) = (app.meta.name(), describe_sources(app));
+        let name = app.meta.name();
+let sources = describe_sources(app);
         file.app = Some(app.reference());
         file.explanation
             .push(format!("Argo CD app {name} deploys it from {sources}."));
@@ -118,7 +120,8 @@ impl Search<'_> {
             Some(SourceError::Untraceable { .. } | SourceError::ToolFailed { .. })
                 if app.sources.iter().any(|source| !source.chart.is_empty()) =>
             {
-                let (application, spec) = (app.reference(), FieldPath::of(&["spec"]));
+                let application = app.reference();
+let spec = FieldPath::of(&["spec"]);
                 file.location = self
                     .fixer
                     .locate(self.inventory, &application, &spec)

@@ -53,7 +53,8 @@ pub(super) async fn with_controllers(
     inventory: &mut Inventory,
     object: &ObjectRef,
 ) -> Result<Vec<Object>, LookupError> {
-    let (mut chain, mut next) = (Vec::new(), Some(object.clone()));
+    let mut chain = Vec::new();
+let mut next = Some(object.clone());
     while chain.len() < MAX_DEPTH && let Some(object) = next.take() {
         let found = match inventory.object(&object) {
             Some(found) => found,

@@ -50,7 +50,8 @@ impl Lines {
                 }
                 _ => continue,
             };
-            let (id, mut line) = (index.nodes.len(), span.start.line());
+            let id = index.nodes.len();
+let mut line = span.start.line();
             match open.last_mut() {
                 None if content.is_null() => {}
                 None => index.roots.push(id),

@@ -112,7 +112,8 @@ fn flow_collections_stay_flow() {
     check("a: {b: 1, c: 2}\n", "a.b", Remove, "a: {c: 2}\n");
     check("a: [1, 2]\n", "a[1]", Remove, "a: [1]\n");
     check("a: {b: 1}\n", "a.b", Remove, "a: {}\n");
-    let (one, two) = ("a: [\n  1 # c\n  ]\n", "a: [\n  1, # c\n  2\n  ]\n");
+    let one = "a: [\n  1 # c\n  ]\n";
+let two = "a: [\n  1, # c\n  2\n  ]\n";
     check(one, "a", Append(json!(2)), two);
     check(two, "a[1]", Remove, one);
 }

@@ -146,7 +146,8 @@ impl Cluster {
     /// Adds a manifest, or replaces the spec of its object and merges the rest.
     pub fn apply(self, manifest: Value) -> Self {
         let text = |value: &Value| value.as_str().unwrap().to_owned();
-        let (kind, name) = (text(&manifest["kind"]), text(&manifest["metadata"]["name"]));
+        let kind = text(&manifest["kind"]);
+let name = text(&manifest["metadata"]["name"]);
         if !self
             .objects
             .iter()

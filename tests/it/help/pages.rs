@@ -64,7 +64,8 @@ fn page(path: &str) -> &'static Page {
 /// Parses a command line, and returns the subcommands that it names.
 fn parsed_path(parser: &mut Command, words: &[String]) -> Result<String, clap::Error> {
     let matches = parser.try_get_matches_from_mut(words)?;
-    let (mut names, mut at) = (Vec::new(), &matches);
+    let mut names = Vec::new();
+let mut at = &matches;
     while let Some((name, below)) = at.subcommand() {
         names.push(name);
         at = below;
@@ -81,7 +82,8 @@ fn every_command_is_in_one_group_with_an_example() {
     assert!(groups[0].starts_with(" Get started\n"), "{list}");
     for sub in overview.command.get_subcommands() {
         let name = sub.get_name();
-        let (entry, example) = (format!("\n  {name} "), format!("$ redbutton {name}"));
+        let entry = format!("\n  {name} ");
+let example = format!("$ redbutton {name}");
         let own: Vec<_> = groups.iter().filter(|it| it.contains(&entry)).collect();
         assert_eq!(own.len(), 1, "add `{name}` to one group in help/pages.rs");
         assert!(own[0].contains(&example), "`{name}` has no example");

@@ -103,10 +103,8 @@ fn timeline_works_without_events_and_reports_that_they_are_missing() {
         .env("XDG_STATE_HOME", folder.path())
         .output()
         .unwrap();
-    let (stdout, stderr) = (
-        String::from_utf8_lossy(&output.stdout),
-        String::from_utf8_lossy(&output.stderr),
-    );
+    let stdout = String::from_utf8_lossy(&output.stdout);
+let stderr = String::from_utf8_lossy(&output.stderr);
     assert!(stdout.contains("deploy/app/web"), "{stdout}{stderr}");
     assert!(stderr.contains("no data for events"), "{stderr}");
     assert_eq!(output.status.code(), Some(3));

@@ -38,7 +38,8 @@ fn covered_by(entry: &str) -> [String; 2] {
         ..Globals::default()
     };
     let ctx = Ctx::load(&globals, None).unwrap();
-    let (mut read_only, mut with_profile) = (Vec::new(), Vec::new());
+    let mut read_only = Vec::new();
+let mut with_profile = Vec::new();
     for name in ["admin", "robot", "test", "copied", "ann", "ann-shop", "bob"] {
         if ctx.read_only(name).is_some() {
             read_only.push(name);

@@ -48,7 +48,8 @@ fn the_first_question_to_a_destination_is_shown_exactly_and_needs_consent() {
 fn in_a_terminal_only_yes_sends() {
     let (model, home) = scripted(vec![says(good_answer())], "");
     let path = |name: &str| home.0.path().join(name).display().to_string();
-    let (config, dump) = (path("config.toml"), path("dump"));
+    let config = path("config.toml");
+let dump = path("dump");
     let arguments = [
         "--config", &config, "--dump", &dump, "diagnose", POD, "--ask",
     ];

@@ -82,10 +82,8 @@ fn the_evidence_is_cut_to_the_configured_size_and_keeps_the_fatal_line() {
         home.ask();
         last_message(&model.take_bodies()[0]).to_owned()
     };
-    let (whole, small) = (
-        sent("max-rounds = 1\n"),
-        sent("max-rounds = 1\nmax-evidence-kb = 8\n"),
-    );
+    let whole = sent("max-rounds = 1\n");
+let small = sent("max-rounds = 1\nmax-evidence-kb = 8\n");
     let evidence = |message: &str| message.len() - message.find("# Evidence").unwrap();
     assert!(evidence(&whole) > 8000, "{whole}");
     assert!(
@@ -108,6 +106,7 @@ fn a_command_reads_the_whole_conversation_and_may_wrap_its_answer() {
     let suggestion = &home.ask()["suggestion"];
     assert_eq!(suggestion["model"], "sh");
     assert_eq!(each(&suggestion["steps"], "text"), ["Change the mode"]);
-    let (first, second) = (home.read("first"), home.read("second"));
+    let first = home.read("first");
+let second = home.read("second");
     assert!(first.contains(LOG_LINE) && second.starts_with(&first) && second.contains(UNUSED));
 }

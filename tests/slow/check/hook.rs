@@ -65,10 +65,8 @@ fn no_other_hook_is_overwritten() {
     let hook = repository.checkout().join(".git/hooks/pre-push");
     break_it(&repository);
     write_script(&hook, "true");
-    let (own, run) = (
-        fs::read_to_string(&hook).unwrap(),
-        check(&repository, &["--install-hook"]),
-    );
+    let own = fs::read_to_string(&hook).unwrap();
+let run = check(&repository, &["--install-hook"]);
     assert_eq!((run.code, fs::read_to_string(&hook).unwrap()), (1, own));
     write_script(&hook, run.stderr.lines().last().unwrap());
     assert!(push(&repository, &[]).stderr.contains("key speed"));

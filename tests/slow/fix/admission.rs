@@ -12,7 +12,9 @@ fn yaml(text: &str) -> Value {
 
 /// Returns the Deployment `shop/web`, given fields of its pod and of its container as YAML.
 pub fn deployment(pod: &str, container: &str) -> Value {
-    let (mut spec, mut container, labels) = (yaml(pod), yaml(container), json!({"app": "web"}));
+    let mut spec = yaml(pod);
+let mut container = yaml(container);
+let labels = json!({"app": "web"});
     container["name"] = "app".into();
     container["image"] = "registry.example/web:1".into();
     spec["containers"] = json!([container]);
@@ -53,10 +55,8 @@ fn the_scc_of_the_running_pod_has_to_admit_the_new_one() {
             "kind: Pod, metadata: {{namespace: shop, name: web-1-a, annotations: {{openshift.io/scc: {scc}}}, ownerReferences: [{{kind: ReplicaSet, name: web-1}}]}}"
         )
     };
-    let (seccomp, root) = (
-        "APP.securityContext.seccompProfile.type=RuntimeDefault",
-        || deployment("{}", "{securityContext: {runAsUser: 0}}"),
-    );
+    let seccomp = "APP.securityContext.seccompProfile.type=RuntimeDefault";
+let root = || deployment("{}", "{securityContext: {runAsUser: 0}}");
     check(
         root(),
         &[&under("anyuid")],
@@ -106,10 +106,8 @@ fn pod_security_limit_ranges_and_quotas_apply() {
             "{resources: {requests: {memory: 100Mi}, limits: {memory: 200Mi}}}",
         )
     };
-    let (double, sixfold) = (
-        "APP.resources.limits.memory=400Mi",
-        "APP.resources.limits.memory=1200Mi",
-    );
+    let double = "APP.resources.limits.memory=400Mi";
+let sixfold = "APP.resources.limits.memory=1200Mi";
     check(
         web(),
         &[],

@@ -43,7 +43,8 @@ impl Deployed {
             .map(|(at, line)| format!("{line}  # {at}\n"))
             .collect();
         let repository = Repository::with_files(&[(FILE, &text)])?;
-        let (kind, name) = (kind.to_owned(), name.to_owned());
+        let kind = kind.to_owned();
+let name = name.to_owned();
         let deployed = Self {
             repository,
             cluster,

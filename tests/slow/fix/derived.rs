@@ -170,7 +170,8 @@ fn the_console_offers_a_first_limit_and_shows_the_checksum_that_follows() {
     let Some(repository) = chart(cluster, &[&api(CHECKSUM)]) else {
         return;
     };
-    let (state, checkout) = (repository.path("state"), repository.checkout());
+    let state = repository.path("state");
+let checkout = repository.checkout();
     let config = format!(
         "[[repository]]\nurl = '{URL}'\ncheckout = '{}'\n",
         checkout.display()

@@ -251,11 +251,9 @@ fn home_is_set_to_a_writable_directory() {
             .crashing("api")
             .log("api", "Error: mkdir /.config: permission denied\n")
     };
-    let (env, mounts, volumes) = (
-        container("env"),
-        container("volumeMounts"),
-        format!("{POD}/volumes"),
-    );
+    let env = container("env");
+let mounts = container("volumeMounts");
+let volumes = format!("{POD}/volumes");
     let changes = [
         (&*env, json!([{"name": "HOME", "value": "/tmp"}])),
         (&*mounts, json!([{"name": "tmp", "mountPath": "/tmp"}])),
@@ -366,7 +364,8 @@ fn a_missing_storage_class_is_replaced_where_one_stands_out() {
             claim(class, "Pending"),
         )
     };
-    let (object, subject) = ("PersistentVolumeClaim/data-db-0", ["pvc/shop/data-db-0"]);
+    let object = "PersistentVolumeClaim/data-db-0";
+let subject = ["pvc/shop/data-db-0"];
     let fixed = deploy!(pending("archiv"), object).fix(&subject);
     fixed.assert_changes(&[("/spec/storageClassName", json!("archive"))], 1);
     assert!(fixed.explanation.contains("storageClassName is immutable"));
@@ -478,10 +477,8 @@ fn a_rollout_that_waits_for_its_own_volume_gets_the_strategy_recreate() {
         .add("v1", "PersistentVolumeClaim", "data", claim)
         .add("v1", "PersistentVolume", "pv", json!({}));
     cluster.assert_no_incidents();
-    let (old, node) = (
-        cluster.object("Pod", "api-1-a").clone(),
-        cluster.object("Node", "n1").clone(),
-    );
+    let old = cluster.object("Pod", "api-1-a").clone();
+let node = cluster.object("Node", "n1").clone();
     let new = json!({
         "metadata": {"name": "api-2-a", "uid": "new"},
         "spec": {"nodeName": "n2"},

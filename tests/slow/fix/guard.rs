@@ -30,10 +30,8 @@ fn create(lab: &Lab, object: &serde_json::Value) {
 
 /// OpenShift GitOps has no such permission by default.
 fn permit_argo_cd(lab: &Lab) {
-    let (version, metadata) = (
-        "rbac.authorization.k8s.io/v1",
-        json!({"name": "gitops-admin"}),
-    );
+    let version = "rbac.authorization.k8s.io/v1";
+let metadata = json!({"name": "gitops-admin"});
     let rules = json!([{"verbs": ["*"], "apiGroups": ["*"], "resources": ["*"]}]);
     create(
         lab,

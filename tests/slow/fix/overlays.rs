@@ -197,7 +197,8 @@ fn an_oci_url_names_the_chart_itself() {
     let Some(layout) = Layout::new([200, 800, 900]) else {
         return;
     };
-    let (helm, url) = (layout.0.path("helm"), "oci://registry.example/charts/web");
+    let helm = layout.0.path("helm");
+let url = "oci://registry.example/charts/web";
     let script = format!(
         "#!/bin/sh\n[ $1 = pull ] || PATH=${{PATH#*:}} exec helm \"$@\"\n[ \"$3 $4\" = '{url} --version=1.0.0' ] && cp -r ~/checkout/chart web\n"
     );

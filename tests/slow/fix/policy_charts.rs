@@ -49,7 +49,8 @@ fn application(name: &str, sources: &Value) -> String {
 /// Returns `namespace/name file:line` for each finding of a rule.
 fn places(report: &Value, id: &str) -> Vec<String> {
     let place = |finding: &Value| {
-        let (object, source) = (&finding["object"], &finding["source"]);
+        let object = &finding["object"];
+let source = &finding["source"];
         let parts = [&object["namespace"], &object["name"], &source["file"]];
         let [namespace, name, file] = parts.map(|part| part.as_str().unwrap());
         format!("{namespace}/{name} {file}:{}", source["line"])
@@ -228,7 +229,8 @@ fn a_file_is_not_read_again_for_each_finding() {
             .find_map(|line| line.strip_prefix("rchar: "));
         count.unwrap().parse::<usize>().unwrap()
     };
-    let (few, many) = (bytes_read(1), bytes_read(9));
+    let few = bytes_read(1);
+let many = bytes_read(9);
     assert!(many < few + operator(9).len(), "{few} and {many} bytes");
 }
 

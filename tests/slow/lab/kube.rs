@@ -191,7 +191,8 @@ async fn lab_responses_match_the_recordings() {
             continue;
         }
         assert_eq!(response["kind"], recording.response["kind"], "{name}");
-        let (mut expected, mut actual) = (BTreeSet::new(), BTreeSet::new());
+        let mut expected = BTreeSet::new();
+let mut actual = BTreeSet::new();
         collect_paths(&recording.response, "", &mut expected);
         collect_paths(&response, "", &mut actual);
         expected.retain(|path| !OMITTED_FIELDS.iter().any(|omitted| path.contains(omitted)));

@@ -261,12 +261,14 @@ fn prepare_checkout(home: &Path) {
 
 /// Returns the subcommands that read a source, by their definitions.
 fn defined_commands() -> BTreeSet<String> {
-    let (cli, mut names) = (Cli::command(), BTreeSet::new());
+    let cli = Cli::command();
+let mut names = BTreeSet::new();
     for command in cli
         .get_subcommands()
         .filter(|it| !OFFLINE.contains(&it.get_name()))
     {
-        let (name, verbs) = (command.get_name(), command.get_subcommands());
+        let name = command.get_name();
+let verbs = command.get_subcommands();
         names.extend(verbs.map(|verb| format!("{name} {}", verb.get_name())));
         names.extend((!command.has_subcommands()).then(|| name.to_owned()));
     }
@@ -290,7 +292,8 @@ fn jobs(fault: Fault) -> Vec<Job> {
     };
     let mut jobs = Vec::new();
     for sources in groups {
-        let (scenario, is_cluster) = (Scenario(fault, sources), sources[0] == Source::Kubernetes);
+        let scenario = Scenario(fault, sources);
+let is_cluster = sources[0] == Source::Kubernetes;
         jobs.push(Job::Tools(scenario));
         // A run that reads the whole cluster is costly, so the two statuses share those.
         let (first, step) = match fault {
@@ -322,7 +325,8 @@ fn no_answer_takes_what_was_not_read_for_absent_or_healthy() {
     let mut files = getrlimit(Resource::Nofile);
     files.current = files.maximum;
     setrlimit(Resource::Nofile, files).ok();
-    let (runtime, lab) = (Runtime::new().unwrap(), HealthyLab::start());
+    let runtime = Runtime::new().unwrap();
+let lab = HealthyLab::start();
     let failures = Mutex::new(Vec::new());
     let perform = |job: Job| {
         let found = match job {
@@ -337,7 +341,8 @@ fn no_answer_takes_what_was_not_read_for_absent_or_healthy() {
     let queue = Mutex::new(faults.into_iter().flat_map(jobs));
     let next = || queue.lock().unwrap().next();
     thread::scope(|scope| {
-        let (perform, next) = (&perform, &next);
+        let perform = &perform;
+let next = &next;
         for job in jobs(Fault::Delay) {
             scope.spawn(move || perform(job));
         }
@@ -351,7 +356,8 @@ fn no_answer_takes_what_was_not_read_for_absent_or_healthy() {
 
 #[test]
 fn json_names_the_source_and_the_metrics_claim_no_zero() {
-    let (runtime, lab) = (Runtime::new().unwrap(), HealthyLab::start());
+    let runtime = Runtime::new().unwrap();
+let lab = HealthyLab::start();
     let proxied = Proxied::new(&runtime, &lab, Fault::Status(503), &[Source::Proxmox]);
     let (code, text) = run(proxied.home(), "diagnose -o json");
     let output: Value = serde_json::from_str(&text).unwrap();

@@ -19,7 +19,8 @@ fn a_healthy_host_that_drops_requests_is_read_in_full() {
 fn disks_and_updates_are_read_only_where_they_are_shown() {
     let lab = HealthyLab::start();
     lab.control("POST", "proxmox/host/updates");
-    let (home, without_smart) = (home(&lab), home(&lab));
+    let without_smart = home(&lab);
+let home = home(&lab);
     let were_read = || {
         ["disks/list", "/apt/"].map(|path| lab.control("GET", "proxmox/requests").contains(path))
     };

@@ -112,8 +112,10 @@ impl Proxied {
         fault: impl Into<Option<Fault>>,
         sources: &[Source],
     ) -> Self {
-        let (fault, requests) = (fault.into(), Requests::default());
-        let (mut kubeconfig, mut config) = (lab.file("kubeconfig"), lab.file("config.toml"));
+        let fault = fault.into();
+let requests = Requests::default();
+        let mut kubeconfig = lab.file("kubeconfig");
+let mut config = lab.file("config.toml");
         let both = kubeconfig.clone() + &config;
         let pattern = Regex::new(r#""(https://127\.0\.0\.1:\d+)""#).unwrap();
         let addresses: Vec<_> = pattern.captures_iter(&both).collect();

@@ -17,7 +17,8 @@ const BURST: u64 = 20;
 
 /// Waits until `path` has failed, and then for some health checks, which come every two seconds.
 fn assert_bounded(proxied: &Proxied, path: &str, checks: usize) {
-    let (start, before) = (Instant::now(), proxied.requests().len());
+    let start = Instant::now();
+let before = proxied.requests().len();
     let counts = || {
         let mut counts = BTreeMap::<String, u64>::new();
         for path in proxied.requests().split_off(before) {
@@ -45,7 +46,8 @@ fn assert_bounded(proxied: &Proxied, path: &str, checks: usize) {
 
 #[test]
 fn a_health_check_that_begins_to_fail_causes_few_requests() {
-    let (runtime, lab) = (Runtime::new().unwrap(), HealthyLab::start());
+    let runtime = Runtime::new().unwrap();
+let lab = HealthyLab::start();
     let proxied = Proxied::new(&runtime, &lab, None, &Source::ALL);
     let mut screen = open(&proxied, &[]);
     screen.wait("No incidents");
@@ -55,7 +57,8 @@ fn a_health_check_that_begins_to_fail_causes_few_requests() {
 
 #[test]
 fn each_failing_endpoint_causes_few_requests() {
-    let (runtime, lab) = (Runtime::new().unwrap(), HealthyLab::start());
+    let runtime = Runtime::new().unwrap();
+let lab = HealthyLab::start();
     let proxies = || Proxied::new(&runtime, &lab, None, &Source::ALL);
     let healthy = proxies();
     open(&healthy, &[]).wait("No incidents");

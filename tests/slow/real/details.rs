@@ -170,7 +170,8 @@ async fn the_details_of_every_kind_show_more_than_metadata() {
     let samples: Value =
         serde_saphyr::from_str(include_str!("../../fixtures/details/samples.yaml")).unwrap();
     let custom = json!({"shows": "colour teal", "spec": {"colour": "teal"}});
-    let (mut checks, mut errors) = (Vec::new(), Vec::new());
+    let mut checks = Vec::new();
+let mut errors = Vec::new();
     for (nth, kind) in kinds.iter().enumerate() {
         let name = kind.name();
         let Some(sample) = samples

@@ -20,7 +20,8 @@ async fn succeeds(cluster: &Cluster, arguments: &[&str]) -> String {
 async fn it_refuses_what_keeping_would_keep_and_nothing_else() {
     let Some(assets) = assets(&[]) else { return };
     let cluster = Cluster::start(&assets).await;
-    let (client, config) = (cluster.client(), cluster.folder.path().join("redbutton"));
+    let client = cluster.client();
+let config = cluster.folder.path().join("redbutton");
     fs::create_dir(&config).unwrap();
     fs::write(config.join("config.toml"), EXCLUSIONS).unwrap();
     check_refusals(&client, async |arguments| {
@@ -35,7 +36,8 @@ async fn it_refuses_what_keeping_would_keep_and_nothing_else() {
 
     let state = "persistent-state-for-win-x7k2p";
     bind(&client, "vms", json!({"name": state}), "fast").await;
-    let (path, dry) = (pvc_path("vms", state), json!({"dryRun": ["All"]}));
+    let path = pvc_path("vms", state);
+let dry = json!({"dryRun": ["All"]});
     until("a refusal", async || {
         match send(&client, "DELETE", &path, &dry).await {
             Ok(_) => Err("accepted".into()),
@@ -50,10 +52,8 @@ async fn it_refuses_what_keeping_would_keep_and_nothing_else() {
 
     succeeds(&cluster, &["volumes", "keep"]).await;
     let pv = "/api/v1/persistentvolumes/vms";
-    let (dry, reset) = (
-        format!("{pv}?dryRun=All"),
-        json!({"spec": {"persistentVolumeReclaimPolicy": "Delete"}}),
-    );
+    let dry = format!("{pv}?dryRun=All");
+let reset = json!({"spec": {"persistentVolumeReclaimPolicy": "Delete"}});
     let velero = Some("system:serviceaccount:openshift-adp:velero");
     send_as(&client, velero, "PATCH", &dry, &reset)
         .await

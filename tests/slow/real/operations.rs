@@ -45,10 +45,8 @@ async fn roll_out_twice(cluster: &Cluster, plural: &str, name: &str) {
         spec["replicas"] = json!(0);
     }
     let meta = json!({"name": name, "annotations": {"kubernetes.io/change-cause": "first"}});
-    let (all, path) = (
-        format!("{APPS}/{plural}"),
-        format!("{APPS}/{plural}/{name}"),
-    );
+    let all = format!("{APPS}/{plural}");
+let path = format!("{APPS}/{plural}/{name}");
     let observed = async |generation: i64| {
         until(name, async || {
             let found = get(cluster, &path).await;
@@ -212,7 +210,8 @@ async fn an_install_plan_is_approved_only_as_shown() {
     install(&cluster, subscription("lvms")).await;
 
     let (mut screen, _state) = console(&cluster, "admin");
-    let (path, row) = (format!("{OLM}/installplans/lvms"), ("installplans", "lvms"));
+    let path = format!("{OLM}/installplans/lvms");
+let row = ("installplans", "lvms");
     let entry = "approve the InstallPlan";
     review(&mut screen, row, entry, &["installs CSV helper.v0.3.0"]);
     let other = json!({"spec": {"clusterServiceVersionNames": ["lvms-operator.v2.0.0"]}});

@@ -75,10 +75,8 @@ async fn crds_are_watched_from_installation_to_removal() {
     .await;
 
     for nth in 0..KINDS {
-        let (path, patch) = (
-            format!("{}/one", things(nth)),
-            json!({"spec": {"size": "large"}}),
-        );
+        let path = format!("{}/one", things(nth));
+let patch = json!({"spec": {"size": "large"}});
         cluster
             .request("PATCH", &path, MERGE, &patch)
             .await

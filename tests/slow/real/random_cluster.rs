@@ -34,11 +34,9 @@ pub fn shared_objects() -> Vec<(String, Value)> {
             json!({"metadata": {"name": namespace, "labels": {"team": namespace}}}),
         ));
         for zone in ZONES {
-            let (name, modes, size) = (
-                format!("{namespace}-{zone}"),
-                ["ReadWriteMany"],
-                json!({"storage": "1Gi"}),
-            );
+            let name = format!("{namespace}-{zone}");
+let modes = ["ReadWriteMany"];
+let size = json!({"storage": "1Gi"});
             let volume = json!({"metadata": {"name": name}, "spec": {
                 "accessModes": modes, "capacity": size, "csi": {"driver": "disk.example", "volumeHandle": name},
                 "nodeAffinity": {"required": {"nodeSelectorTerms": [label_in(ZONE, zone)]}},
@@ -77,9 +75,11 @@ impl RandomCluster {
         let apps = rng.usize(3..=8);
         let mut pods = Vec::new();
         for app in 0..apps {
-            let (namespace, spec) = (pick(rng, &NAMESPACES), pod_spec(rng, app, apps));
+            let namespace = pick(rng, &NAMESPACES);
+let spec = pod_spec(rng, app, apps);
             // every second workload has a pod on the node that is lost
-            let (first, stride) = (app % 2 * rng.usize(..nodes.len()), pick(rng, &[0, 1, 1, 1]));
+            let first = app % 2 * rng.usize(..nodes.len());
+let stride = pick(rng, &[0, 1, 1, 1]);
             for nth in 0..rng.usize(1..=3) {
                 let name = format!("s{seed}-app{app}-{nth}");
                 let labels =

@@ -239,10 +239,8 @@ async fn a_pvc_that_does_not_get_the_data_is_a_failure() {
         ],
     );
 
-    let (arguments, path) = (
-        ["media/library", "--as", "second"],
-        format!("{}/second", pvcs("media")),
-    );
+    let arguments = ["media/library", "--as", "second"];
+let path = format!("{}/second", pvcs("media"));
     let (output, _) = tokio::join!(
         restore(&cluster, &arguments),
         bind(&cluster, &path, Some("spare"))

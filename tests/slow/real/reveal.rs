@@ -73,10 +73,8 @@ async fn a_key_is_revealed_unless_the_secret_or_the_permission_has_changed() {
     press(screen, "jr", "Zx81kqPw-first");
     press(screen, ESC, "▶ password");
 
-    let (login, change) = (
-        format!("{SECRETS}/login"),
-        json!({"stringData": {"password": "Yw55second"}}),
-    );
+    let login = format!("{SECRETS}/login");
+let change = json!({"stringData": {"password": "Yw55second"}});
     cluster
         .request("PATCH", &login, MERGE, &change)
         .await

@@ -93,7 +93,8 @@ fn a_capture_gives_the_same_diagnoses_as_the_live_lab() {
         diagnoses_without_numbers(&live),
         diagnoses_without_numbers(&again)
     );
-    let (live, again) = (incidents(&live), incidents(&again));
+    let live = incidents(&live);
+let again = incidents(&again);
     assert!(live.len() > 10, "{live:?}");
     assert_eq!(live, again);
     // An existing capture is not overwritten.
@@ -128,7 +129,8 @@ fn a_killed_capture_is_no_dump_and_the_next_one_replaces_it() {
     let folder = tempfile::tempdir().unwrap();
     let _lab = serve(folder.path());
     let dir = folder.path().join("capture");
-    let (staging, path) = (dir.join(".redbutton-incomplete"), dir.to_str().unwrap());
+    let staging = dir.join(".redbutton-incomplete");
+let path = dir.to_str().unwrap();
     let kill_while_listing = || {
         std::fs::remove_dir_all(&dir).ok();
         let mut capture = program(folder.path(), &["capture", path]).spawn().unwrap();

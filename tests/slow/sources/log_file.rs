@@ -134,7 +134,8 @@ fn connections_and_failures_are_logged_without_credentials() {
         ("pve/wow-prox1", "token"),
         ("pve/second", "password"),
     ] {
-        let (source, auth) = (format!("source={source:?}"), format!("auth={auth:?}"));
+        let source = format!("source={source:?}");
+let auth = format!("auth={auth:?}");
         assert_line(&log, &["INFO", "connecting", &source, &auth]);
     }
     assert_line(&log, &["INFO", "source is live", "k8s"]);

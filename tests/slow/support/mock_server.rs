@@ -67,7 +67,8 @@ impl MockServer {
         task.spawn(async move {
             let mut connections = JoinSet::new();
             while let Ok((stream, _)) = listener.accept().await {
-                let (tls, respond) = (tls.clone(), respond.clone());
+                let tls = tls.clone();
+let respond = respond.clone();
                 connections.spawn(async move {
                     match tls {
                         Some(tls) => serve(tls.accept(stream).await?, respond).await,
@@ -100,7 +101,8 @@ async fn serve(
     stream: impl AsyncRead + AsyncWrite + Unpin,
     respond: Arc<Respond>,
 ) -> io::Result<()> {
-    let (mut stream, mut request) = (BufReader::new(stream), String::new());
+    let mut stream = BufReader::new(stream);
+let mut request = String::new();
     while !request.ends_with("\r\n\r\n") {
         if stream.read_line(&mut request).await? == 0 {
             return Ok(());

@@ -20,7 +20,8 @@ fn the_console_asks_once_and_stores_only_a_clone_of_the_repository() {
         return;
     };
     let home = tempfile::tempdir().unwrap();
-    let (state, folder) = (home.path(), home.path().join("lab"));
+    let state = home.path();
+let folder = home.path().join("lab");
     let dir = folder.to_str().unwrap();
     let serve = ["lab", "serve", "--git", "--fault=oom", "--dir", dir];
     let mut lab = Screen::open(&serve, state);
@@ -30,7 +31,8 @@ fn the_console_asks_once_and_stores_only_a_clone_of_the_repository() {
     let complete = fs::read_to_string(folder.join("config.toml")).unwrap();
     let (settings, entry) = complete.split_once("[[repository]]").unwrap();
     let before = format!("\u{feff}# Mine\n{settings}# The end\n").replace('\n', "\r\n");
-    let (file, link) = (state.join("dotfile.toml"), state.join("config.toml"));
+    let file = state.join("dotfile.toml");
+let link = state.join("config.toml");
     fs::write(&file, &before).unwrap();
     fs::set_permissions(&file, Permissions::from_mode(0o640)).unwrap();
     symlink("dotfile.toml", &link).unwrap();

@@ -48,7 +48,8 @@ fn a_forward_is_listed_outlives_a_context_switch_and_is_stopped() {
     screen.wait("invalid port `80x:`");
     screen.send(&format!("\u{15}{taken}:8080\r"));
     screen.wait("1 forward ");
-    let (arguments, pid) = (file(&session, "arguments"), file(&session, "pid"));
+    let arguments = file(&session, "arguments");
+let pid = file(&session, "pid");
     let start = "port-forward --address=127.0.0.1 --namespace=homer deploy/homer ";
     let local = arguments
         .strip_prefix(start)

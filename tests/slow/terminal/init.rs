@@ -143,7 +143,8 @@ fn service(key: &str, app: &str, (name, port): (&str, u16)) -> Value {
 #[test]
 fn without_a_terminal_it_reports_and_contacts_nothing_that_it_found() {
     let user = User::new();
-    let (thanos, repository) = (user.thanos(), user.clone_repository());
+    let thanos = user.thanos();
+let repository = user.clone_repository();
     let rule = |path: &str, name: &str| json!({"path": path, "pathType": "Prefix", "backend": {"service": {"name": name, "port": {"number": 80}}}});
     let paths = [
         rule("/grafana", "obs-grafana"),
@@ -227,7 +228,8 @@ fn without_a_terminal_it_reports_and_contacts_nothing_that_it_found() {
 #[test]
 fn an_interrupted_setup_continues_and_a_finished_one_changes_nothing() {
     let user = User::new();
-    let (thanos, repository) = (user.thanos(), user.clone_repository());
+    let thanos = user.thanos();
+let repository = user.clone_repository();
     let own = "# mine\nmouse = true # yes\n\n[glass]\nminutes   = 5\n# the end\n";
     let dotfile = user.home.path().join("dotfile.toml");
     fs::write(&dotfile, own).unwrap();
@@ -373,7 +375,8 @@ fn an_interrupted_setup_continues_and_a_finished_one_changes_nothing() {
 fn an_entry_that_fails_is_repaired_in_place() {
     let user = User::new();
     let (argo, fingerprint, _) = user.world.lab.argocd(false);
-    let (token, old) = (user.lab_file("argocd-token"), ["AB"; 32].join(":"));
+    let token = user.lab_file("argocd-token");
+let old = ["AB"; 32].join(":");
     let (username, password) = user.world.lab.argocd_login();
     let entry = |fingerprint: &str, moved: &str, login: &str| {
         format!(

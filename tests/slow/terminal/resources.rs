@@ -17,7 +17,8 @@ use crate::{
 const CONFIG_MAPS: &str = "/api/v1/namespaces/media/configmaps";
 
 fn console(world: &World, context: &str) -> Screen {
-    let (folder, arguments) = (world.folder.path(), ["--context", context]);
+    let folder = world.folder.path();
+let arguments = ["--context", context];
     let mut screen = Screen::with_kubeconfig(&arguments, folder, Some(&folder.join("kubeconfig")));
     block_in_place(|| screen.wait(&format!("lab-{context}")));
     screen

@@ -77,7 +77,8 @@ fn git_comes_first_and_a_revert_by_hand_is_noticed() {
     let next = json!({"spec": homer["spec"]});
     session.patch(HOMER, &next);
     session.until("the rollout", HOMER, |homer| {
-        let (meta, status) = (&homer.unwrap()["metadata"], &homer.unwrap()["status"]);
+        let meta = &homer.unwrap()["metadata"];
+let status = &homer.unwrap()["status"];
         status["observedGeneration"] == meta["generation"] && status["readyReplicas"] == 1
     });
     let screen = &mut session.screen;

@@ -96,7 +96,8 @@ pub(crate) async fn run(args: &CaptureArgs, ctx: &Ctx, secrets: &SecretAccess) -
         write_details(&mut output, &snapshot)?;
         // The logs take more memory than anything else, so they go before the lists are read.
         let logs = write_logs(&mut output, std::mem::take(&mut snapshot.logs))?;
-        let (mut kinds, mut missing) = (0, 0);
+        let mut kinds = 0;
+let mut missing = 0;
         if let Some(reader) = &reader {
             (kinds, missing) = write_objects(&mut output, &snapshot, reader).await?;
             let (other_kinds, others_missing) = write_other_kinds(&mut output, &snapshot, reader).await?;
@@ -142,7 +143,8 @@ async fn write_objects(
     snapshot: &Snapshot,
     reader: &KubeReader,
 ) -> Result<(usize, usize), FileError> {
-    let (mut kinds, mut missing) = (0, 0);
+    let mut kinds = 0;
+let mut missing = 0;
     for kind in Kind::ALL {
         if matches!(
             snapshot.inventory.freshness(*kind),
@@ -193,7 +195,8 @@ async fn write_other_kinds(
     snapshot: &Snapshot,
     reader: &KubeReader,
 ) -> Result<(usize, usize), FileError> {
-    let (mut kinds, mut missing) = (0, 0);
+    let mut kinds = 0;
+let mut missing = 0;
     let lists =
         stream::iter(snapshot.inventory.discovered_kinds()).map(|(kind, state)| async move {
             let is_empty = snapshot
@@ -235,7 +238,8 @@ async fn write_other_kinds(
 /// Reads the applications from each Argo CD API. Returns them by instance name, with the number of
 /// failed reads.
 async fn applications(snapshot: &Snapshot, ctx: &Ctx) -> (BTreeMap<Text, Vec<Captured>>, usize) {
-    let (mut captured, mut unread) = (BTreeMap::<Text, Vec<_>>::new(), 0);
+    let mut captured = BTreeMap::<Text, Vec<_>>::new();
+let mut unread = 0;
     let record = snapshot.inventory.read_record();
     for instance in &ctx.config.argocd {
         let is_of_instance = |app: &&App| app.via == AppVia::Api && *app.instance == instance.name;

@@ -92,7 +92,8 @@ impl Output {
         // The name may come from the server.
         let name = resource.replace(['/', '\\'], "_");
         let path = self.path(&format!("{OBJECTS}/{name}.json"));
-        let (version, list) = (json!(api_version), json!(format!("{kind}List")));
+        let version = json!(api_version);
+let list = json!(format!("{kind}List"));
         let start = || {
             let mut writer = create_private(&path)?;
             write!(

@@ -201,7 +201,8 @@ async fn confirm_loss(
         complain!("redbutton: {}", clean(&reason.to_string()));
         Exit::Critical
     };
-    let (context, rules) = (losses.context.clone(), ctx.rules()?);
+    let context = losses.context.clone();
+let rules = ctx.rules()?;
     if let Some(reason) = ctx.read_only_by_choice(&context) {
         return Err(refuse(&format!("read-only: {reason}")));
     }

@@ -78,7 +78,8 @@ fn obtain_consent(
     question: &Question,
     is_agreed: bool,
 ) -> Result<(), NoSuggestion> {
-    let (text, destination) = (question.text(), assistant.destination());
+    let text = question.text();
+let destination = assistant.destination();
     complain!("----- The question -----");
     complain!("{}", text.trim_end());
     complain!("----- End of the question -----");

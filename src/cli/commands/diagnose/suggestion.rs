@@ -34,10 +34,8 @@ pub(super) fn text(suggestion: &Suggestion) -> String {
         );
     }
     for quote in &suggestion.quotes {
-        let (mark, label) = (
-            if quote.is_found() { "✔ " } else { "✖ " },
-            quote.status.label(),
-        );
+        let mark = if quote.is_found() { "✔ " } else { "✖ " };
+let label = quote.status.label();
         line(mark, &format!("{label}: {}: \"{}\"", quote.id, quote.text));
     }
     if !suggestion.explanation.is_empty() {
@@ -77,14 +75,16 @@ pub(super) fn section(suggestion: &Suggestion) -> String {
     let _ = writeln!(out, "\nCause: {}", text(&suggestion.cause));
     let object = &suggestion.object;
     if !object.name.is_empty() {
-        let (name, label) = (code(&object.name), text(&object.status.label()));
+        let name = code(&object.name);
+let label = text(&object.status.label());
         let _ = writeln!(out, "\nFix at {name} ({label})");
     }
     if !suggestion.quotes.is_empty() {
         out.push('\n');
     }
     for quote in &suggestion.quotes {
-        let (label, id) = (text(&quote.status.label()), code(&quote.id));
+        let label = text(&quote.status.label());
+let id = code(&quote.id);
         let _ = writeln!(out, "- {label}: {id}: {}", code(&quote.text));
     }
     if !suggestion.explanation.is_empty() {
@@ -93,12 +93,14 @@ pub(super) fn section(suggestion: &Suggestion) -> String {
     for (index, step) in suggestion.steps.iter().enumerate() {
         let _ = writeln!(out, "\nStep {}: {}", index + 1, text(&step.text));
         if let Some(command) = &step.command {
-            let (label, lines) = (text(&command.label()), block("", command.line.lines()));
+            let label = text(&command.label());
+let lines = block("", command.line.lines());
             let _ = write!(out, "\nCommand ({label}):\n\n{lines}");
         }
     }
     for edit in &suggestion.edits {
-        let (object, label) = (code(&edit.object), text(&edit.status.label()));
+        let object = code(&edit.object);
+let label = text(&edit.status.label());
         let _ = writeln!(out, "\nEdit {object} ({label}):\n");
         for change in &edit.changes {
             let _ = writeln!(out, "- {}", code(change));

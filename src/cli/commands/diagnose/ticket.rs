@@ -16,7 +16,8 @@ const MAX_EVIDENCE: usize = 8;
 
 /// Formats an incident as a list item.
 pub(super) fn incident(incident: &Incident) -> String {
-    let (title, label) = (text(&incident.title), text(&incident.cause_label()));
+    let title = text(&incident.title);
+let label = text(&incident.cause_label());
     let mut out = format!("- **{title}** ({label})");
     if !incident.evidence.is_empty() {
         let _ = write!(out, "\n  - {}", code(&incident.evidence));
@@ -71,7 +72,8 @@ pub(super) fn diagnosis(diagnosis: &Diagnosis, inventory: &Inventory) -> String 
         out.push_str("\n| check | result | |\n|---|---|---|\n");
     }
     for check in &diagnosis.checks {
-        let (title, detail) = (text(&check.title), text(&check.detail));
+        let title = text(&check.title);
+let detail = text(&check.detail);
         let _ = writeln!(out, "| {title} | {} | {detail} |", mark(check.result));
     }
     out

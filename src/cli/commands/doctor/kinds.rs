@@ -69,7 +69,9 @@ pub(super) fn check(inventory: &Inventory, checklist: &mut Checklist) {
 /// Checks the kinds known only through discovery. The console works without them, so a missing
 /// permission is only a note.
 fn other_kinds(inventory: &Inventory, checklist: &mut Checklist) {
-    let (mut listed, mut forbidden, mut too_large) = (0, 0, Vec::new());
+    let mut listed = 0;
+let mut forbidden = 0;
+let mut too_large = Vec::new();
     let mut failed = BTreeMap::<(String, &str), Vec<String>>::new();
     for (kind, state) in inventory.discovered_kinds() {
         match state {

@@ -24,7 +24,9 @@ pub(super) async fn report(ctx: &Ctx, snapshot: &Snapshot, checklist: &Checklist
     }
     let responds =
         |state: &SourceState| matches!(state, SourceState::Live(_) | SourceState::Limited { .. });
-    let (mut names, mut sources, mut servers) = (Vec::new(), Vec::new(), Vec::new());
+    let mut names = Vec::new();
+let mut sources = Vec::new();
+let mut servers = Vec::new();
     for (id, status) in snapshot.inventory.sources.iter() {
         // each probe has a line of its own
         if responds(&status.state) && *id != SourceId::Probes {

@@ -151,7 +151,7 @@ pub(super) fn replace(table: &mut dyn TableLike, key: &str, item: Item) {
         return;
     };
     let old = mem::replace(slot, item);
-    if let (Some(old), Some(new)) = (old.as_value(), slot.as_value_mut()) {
+    if let Some(old) = old.as_value() && let Some(new) = slot.as_value_mut() {
         *new.decor_mut() = old.decor().clone();
     }
 }

@@ -60,7 +60,8 @@ pub(super) async fn ask(
         return Ok(false);
     }
     let earlier = |key: &str| entry.text(key).map(str::to_owned);
-    let (token_id, username) = (earlier("token-id"), earlier("username"));
+    let token_id = earlier("token-id");
+let username = earlier("username");
     if method != "unchanged" {
         entry.remove(&LOGIN_KEYS);
     }

@@ -51,7 +51,8 @@ impl Prompter {
         if !self.can_ask {
             return Err(InitError::Skipped);
         }
-        let (listed, default) = (words.join(", "), words.first().copied().unwrap_or(SKIP));
+        let listed = words.join(", ");
+let default = words.first().copied().unwrap_or(SKIP);
         let question = format!("  {} ({listed}) [{default}]: ", clean(question));
         // an empty answer is the start of the first word
         let word_of = |typed: &str| {
@@ -97,7 +98,8 @@ fn read_word(question: &str, is_expected: impl Fn(&str) -> bool) -> Result<Strin
     let _raw = RawMode;
     let mut out = io::stderr();
     write!(out, "{question}")?;
-    let (mut typed, mut shown) = (String::new(), 0);
+    let mut typed = String::new();
+let mut shown = 0;
     for byte in io::stdin().lock().bytes() {
         match byte? {
             b'\r' | b'\n' => return Ok(typed.trim().to_owned()),

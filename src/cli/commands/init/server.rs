@@ -77,7 +77,8 @@ pub(super) async fn monitoring(
     server: MonitoringServer,
 ) -> Result<(), InitError> {
     heading(server.name());
-    let (backend, section) = (Backend::Monitoring(server), server.word());
+    let backend = Backend::Monitoring(server);
+let section = server.word();
     let is_in_file = setup
         .ctx
         .config
@@ -118,7 +119,9 @@ fn find(setup: &Setup, backend: &Backend) -> Vec<FoundAddress> {
     let count = direct.count().clamp(1, MAX_ADDRESSES);
     found.truncate(count);
     for address in &found {
-        let (url, kind, key) = (&address.url, address.kind.as_str(), &address.key);
+        let url = &address.url;
+let kind = address.kind.as_str();
+let key = &address.key;
         let Some((local, remote)) = address.forward else {
             setup.checklist.note(&format!("found {url} ({kind} {key})"));
             continue;
@@ -257,7 +260,7 @@ async fn test_and_save(
     entry: &mut ConfigEntry,
 ) -> Result<TestResult, InitError> {
     // the monitoring of one cluster must not show in another, nor get its token
-    if let (Backend::Monitoring(_), Some(context)) = (&entry.backend, setup.context())
+    if let Backend::Monitoring(_) = &entry.backend && let Some(context) = setup.context()
         && !entry.has("contexts")
         && (!entry.is_stored || entry.has("cluster-token"))
     {

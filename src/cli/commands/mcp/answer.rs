@@ -59,7 +59,8 @@ impl Pages {
     /// Masks a text as a whole, then splits it into pages of at most `max_bytes`. Only a line that
     /// is longer than a page is split.
     pub(super) fn new(text: &str, max_bytes: usize) -> Self {
-        let (mut pages, mut page) = (Vec::new(), String::new());
+        let mut pages = Vec::new();
+let mut page = String::new();
         for line in Masked::printed(text).trim_end().lines() {
             // a diff needs its tabs
             let cells: Vec<_> = line.split('\t').map(clean_whole).collect();

@@ -45,7 +45,8 @@ fn storage(profile: &Profile) -> Vec<String> {
     )];
     let media = &profile.media;
     if !media.server.is_empty() {
-        let (server, path) = (&media.server, &media.path);
+        let server = &media.server;
+let path = &media.path;
         rules.push(format!(
             "The library at {server}:{path} must never be deleted."
         ));

@@ -58,14 +58,16 @@ impl Server {
     ) -> Result<CallToolResult, ToolError> {
         let page = serde_json::from_value::<Option<usize>>(arguments.remove(PAGE).into());
         let page = page.map_err(|err| ToolError::arguments(format!("`{PAGE}`: {err}")))?;
-        let (page, question) = (page.unwrap_or(1), (reader.name, arguments.clone()));
+        let page = page.unwrap_or(1);
+let question = (reader.name, arguments.clone());
         if page != 1
             && let Some(pages) = self.kept(&question)
         {
             return pages.result(page);
         }
         let _permit = self.reads.acquire().await;
-        let (shared, runtime) = (self.shared.clone(), Handle::current());
+        let shared = self.shared.clone();
+let runtime = Handle::current();
         // A diagnosis computes for long, and must not delay the watches.
         let task = spawn_blocking(move || {
             let answer = reader.answer(&shared, arguments);
@@ -117,7 +119,8 @@ impl ServerHandler for Server {
         request: CallToolRequestParams,
         context: RequestContext<RoleServer>,
     ) -> Result<CallToolResponse, ErrorData> {
-        let (name, arguments) = (&*request.name, request.arguments.unwrap_or_default());
+        let name = &*request.name;
+let arguments = request.arguments.unwrap_or_default();
         let reader = self.readers.iter().find(|reader| reader.name == name);
         let result = match reader.copied() {
             Some(reader) => self.read(reader, arguments, context.ct.clone()).await,

@@ -62,7 +62,8 @@ pub(crate) async fn run(args: &PolicyArgs, ctx: &Ctx) -> Exit {
             evaluate_manifests(ctx, &manifests, namespace.as_deref(), now)
         }
         None => {
-            let (inventory, repo) = (snapshot.inventory.clone(), args.repo.clone());
+            let inventory = snapshot.inventory.clone();
+let repo = args.repo.clone();
             let evaluating = evaluate_with_repo(ctx, inventory, reader, namespace, repo, now);
             let what = "Kubernetes (roles, ConfigMaps and the names of Secrets)";
             Located {

@@ -149,7 +149,8 @@ impl Impact {
             None => None,
         };
         lines.extend(note);
-        let (data, needs) = (assessment.data(), assessment.needs(judgement));
+        let data = assessment.data();
+let needs = assessment.needs(judgement);
         let volumes = data.all_pvcs().map(|deleted| Volume {
             pvc: deleted.pvc.to_string(),
             backup: deleted.backup.status,
@@ -191,10 +192,12 @@ pub(super) fn print_text(
     impact: Option<&Impact>,
     broken_rules: &[BrokenRule<'_>],
 ) {
-    let (verdict, tier) = (judgement.verdict.as_str(), judgement.tier.as_str());
+    let verdict = judgement.verdict.as_str();
+let tier = judgement.tier.as_str();
     say!("{verdict} ({tier}): {}", clean(&judgement.why));
     for part in &judgement.parts {
-        let (verdict, tier) = (part.verdict.as_str(), part.tier.as_str());
+        let verdict = part.verdict.as_str();
+let tier = part.tier.as_str();
         say!(
             "  {verdict} ({tier}): {} — {}",
             clean(&part.command),

@@ -112,7 +112,8 @@ async fn authorize(
     ctx: &Ctx,
     judgement: &Judgement,
 ) -> Result<ClearedCommand, Exit> {
-    let (line, reason) = (&judgement.line, &judgement.why);
+    let line = &judgement.line;
+let reason = &judgement.why;
     let context = ctx.globals.context.as_deref().unwrap_or_default();
     let is_read_only = judgement.verdict == Verdict::Allowed && judgement.tier == Tier::Observe;
     let broken = broken_rules(line, &ctx.profile.command_rules);

@@ -100,7 +100,8 @@ let note = match pvc_to_keep {
 
 pub(super) async fn run(args: &ListArgs, ctx: &Ctx) -> Result<Exit, Exit> {
     let snapshot = read(ctx).await?;
-    let (inventory, namespace) = (&snapshot.inventory, ctx.globals.namespace.as_deref());
+    let inventory = &snapshot.inventory;
+let namespace = ctx.globals.namespace.as_deref();
     // `volumes free` forgets a vanished PV, and the acknowledgement of its loss a deleted one.
     let deleted = deleted_since_saved(inventory).filter(|pv| {
         let name = pv.meta.name();

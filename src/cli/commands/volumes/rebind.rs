@@ -144,7 +144,8 @@ fn describe(snapshot: &Snapshot, pv: &Arc<Volume>) -> String {
         .as_ref()
         .map(|(key, _)| key.to_string())
         .unwrap_or_default();
-    let (name, size) = (pv.meta.name(), pv.capacity.bytes());
+    let name = pv.meta.name();
+let size = pv.capacity.bytes();
     let text = format!(
         "{name}  {pvc}, {size}, {}",
         describe_release(pv, Some(snapshot.now))

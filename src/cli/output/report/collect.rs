@@ -130,7 +130,8 @@ pub(crate) struct IncidentLine {
 impl Report {
     /// Returns each count as `3/4` with its label, except for kinds without objects.
     pub(crate) fn labelled_counts(&self) -> Vec<(String, String)> {
-        let (counts, nodes) = (&self.counts, format!("{}s ready", self.node_noun));
+        let counts = &self.counts;
+let nodes = format!("{}s ready", self.node_noun);
         let all = [
             (nodes.as_str(), counts.blades),
             ("pods ready", counts.pods),
@@ -206,7 +207,8 @@ pub(crate) fn report(
     incidents: &[&Incident],
     alerts: Option<&Alerts>,
 ) -> Report {
-    let (inventory, only) = (&snapshot.inventory, ctx.globals.namespace.as_deref());
+    let inventory = &snapshot.inventory;
+let only = ctx.globals.namespace.as_deref();
     let identity = &inventory.identity;
     let nodes = capacity::nodes(inventory, &ctx.profile);
     let no_pods = if inventory.has_cluster() { snapshot

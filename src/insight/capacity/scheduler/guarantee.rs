@@ -214,7 +214,8 @@ type Needs = Vec<(usize, i64)>;
 
 impl<'p, 's, 'a> Proof<'p, 's, 'a> {
     fn new(contest: &'p Contest<'p, 's, 'a>, own: usize) -> Self {
-        let (simulation, group) = (contest.simulation, &contest.groups[own]);
+        let simulation = contest.simulation;
+let group = &contest.groups[own];
         let snapshot = simulation.snapshot;
         let request = &*group.request;
         let mut proof = Self {
@@ -513,7 +514,8 @@ impl<'p, 's, 'a> Proof<'p, 's, 'a> {
             .map(|(rival, count)| (&rival.request.amounts, count as f64))
             .collect();
         let width = self.contest.simulation.snapshot.resources.len();
-        let (mut step, mut largest) = (vec![0; width], vec![1; width]);
+        let mut step = vec![0; width];
+let mut largest = vec![1; width];
         for &(resource, amount) in rivals.iter().flat_map(|(amounts, _)| *amounts) {
             step[resource] = gcd(step[resource], amount);
             largest[resource] = largest[resource].max(amount);

@@ -92,7 +92,8 @@ impl<'a> Request<'a> {
     }
 
     fn refusal(&self, node: &Node, volumes: &[&Volume]) -> Option<Refusal> {
-        let (spec, labels) = (&self.pod.spec, &node.meta.labels);
+        let spec = &self.pod.spec;
+let labels = &node.meta.labels;
         if let Some(taint) = node.taints.iter().find(|taint| !spec.tolerates(taint)) {
             return Some(Refusal::Taint(taint.key.clone()));
         }

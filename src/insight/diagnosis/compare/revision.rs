@@ -72,7 +72,8 @@ pub(crate) fn suspect(cx: &Context<'_>, pod: &Pod) -> Option<Rollout> {
 /// Returns the changes that a pod lacks because its controller does not replace it. They are empty if
 /// its revision was not read.
 pub(crate) fn withheld(inventory: &Inventory, pod: &Pod) -> Option<Vec<Difference>> {
-    let (owner, hash) = (pod.meta.controller()?, pod.meta.labels.get(REVISION_HASH)?);
+    let owner = pod.meta.controller()?;
+let hash = pod.meta.labels.get(REVISION_HASH)?;
     let controller = inventory.owner_reference(owner, pod.meta.namespace());
     let Object::Workload(workload) = inventory.object(&controller)? else {
         return None;
@@ -93,7 +94,8 @@ pub(crate) fn withheld(inventory: &Inventory, pod: &Pod) -> Option<Vec<Differenc
 
 /// Returns the template that a pod was created from, which may be older than its workload's.
 pub(super) fn template_of<'a>(inventory: &'a Inventory, pod: &'a Pod) -> Option<&'a PodSpec> {
-    let (owner, namespace) = (pod.meta.controller()?, pod.meta.namespace());
+    let owner = pod.meta.controller()?;
+let namespace = pod.meta.namespace();
     let controller = inventory.owner_reference(owner, namespace);
     if inventory.is_described(&controller) || inventory.is_described(&pod.reference()) {
         // `describe` prints only some fields.
@@ -111,7 +113,8 @@ pub(super) fn template_of<'a>(inventory: &'a Inventory, pod: &'a Pod) -> Option<
 }
 
 fn replica_sets(cx: &Context<'_>, pod: &Pod, owner: &Owner) -> Option<Vec<Version>> {
-    let (inventory, namespace) = (cx.inventory(), pod.meta.namespace());
+    let inventory = cx.inventory();
+let namespace = pod.meta.namespace();
     let own = inventory.replica_sets.find(namespace, &owner.name)?;
     let deployment = inventory
         .deployments

@@ -99,7 +99,8 @@ fn facts_for(cx: &Context<'_>, finding: &Finding) -> Option<Vec<Fact>> {
             pull_secrets(inventory, inventory.pods.get(&finding.object.key)?)
         }
         causes::DISK_FULL | causes::VOLUME_FILLING_UP | causes::RESIZE_FAILED => {
-            let (namespace, name) = (&finding.object.key.namespace, finding.facts.get("claim")?);
+            let namespace = &finding.object.key.namespace;
+let name = finding.facts.get("claim")?;
             let class = inventory.claims.find(namespace, name)?.class_name()?;
             let is_fixed = !inventory.classes.find("", class)?.expandable;
             is_fixed.then(|| vec![("fixed_class", class.to_string())])

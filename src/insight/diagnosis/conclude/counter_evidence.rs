@@ -48,7 +48,8 @@ cx.inventory()
 
 /// Finds the driver that an event missed in the CSINode of its node.
 fn registered_driver(cx: &Context<'_>, finding: &Finding) -> Option<Evidence> {
-    let (node, driver) = (finding.facts.get("node")?, finding.facts.get("driver")?);
+    let node = finding.facts.get("node")?;
+let driver = finding.facts.get("driver")?;
     let csi_node = cx.inventory().csi_nodes.find("", node)?;
     let is_listed = csi_node.drivers.iter().any(|(name, _)| name == driver);
     is_listed.then(|| field(&csi_node.reference(), "spec.drivers", driver))
@@ -57,7 +58,8 @@ fn registered_driver(cx: &Context<'_>, finding: &Finding) -> Option<Evidence> {
 /// Finds a newer PVC of the same StorageClass that was provisioned successfully.
 fn newer_bound_claim(cx: &Context<'_>) -> Option<Evidence> {
     let stuck = cx.pending_claims().next()?;
-    let (class, since) = (stuck.class_name()?, stuck.meta.created.time()?);
+    let class = stuck.class_name()?;
+let since = stuck.meta.created.time()?;
     let bound = cx.inventory().claims.iter().find(|claim| {
         &*claim.phase == "Bound"
             && claim.class_name() == Some(class)

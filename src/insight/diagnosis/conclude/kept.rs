@@ -27,7 +27,8 @@ pub(super) fn look_up(cx: &Context<'_>, finding: &mut Finding) {
     };
     let own = (&*finding.object.key.namespace, name.as_str());
     let (namespace, name) = name.split_once('/').unwrap_or(own);
-    let (inventory, key) = (cx.inventory(), Key::new(namespace, name));
+    let inventory = cx.inventory();
+let key = Key::new(namespace, name);
     if ![
         causes::PVC_MISSING,
         causes::PVC_PROTECTION_IN_USE,

@@ -161,7 +161,8 @@ let Some(pod) = inventory.pods.get(&finding.object.key) else {
 
 /// Sends a change of the manifests to the template that its object is generated from.
 pub(super) fn to_template(cx: &Context<'_>, cause: &mut Cause) {
-    let (inventory, runbook) = (cx.inventory(), cx.case.runbooks.get(&cause.runbook));
+    let inventory = cx.inventory();
+let runbook = cx.case.runbooks.get(&cause.runbook);
     if runbook.is_none_or(|runbook| runbook.elsewhere || runbook.via != Via::Git) {
         return;
     }
@@ -180,7 +181,8 @@ pub(super) fn to_template(cx: &Context<'_>, cause: &mut Cause) {
     if let Some((source, field)) = sources.take(MAX_GENERATIONS).last() {
         let is_named = fix.steps.iter().any(|step| step.contains(&field));
         if !is_named && let Some(step) = fix.steps.first_mut() {
-            let (source, generated) = (name(&source), name(&cause.object));
+            let source = name(&source);
+let generated = name(&cause.object);
             *step = format!("In {field} of {source}, which generates {generated}: {step}");
             fix.summary.clone_from(step);
         }
@@ -195,10 +197,8 @@ pub(super) fn to_template(cx: &Context<'_>, cause: &mut Cause) {
         && let Some(owner) = workload.meta.controller()
         && !fix.steps.is_empty()
     {
-        let (workload, owner) = (
-            name(&cause.object),
-            format!("{} {}", owner.kind, owner.name),
-        );
+        let workload = name(&cause.object);
+let owner = format!("{} {}", owner.kind, owner.name);
         let step = format!("Make the change in {owner}, which generates {workload}");
         fix.steps.insert(1, step);
     }
@@ -210,7 +210,8 @@ fn template_of(
     generated: &ObjectRef,
     cause: &str,
 ) -> Option<(ObjectRef, String)> {
-    let (inventory, is_claim) = (cx.inventory(), generated.kind == Kind::Claim.as_str());
+    let inventory = cx.inventory();
+let is_claim = generated.kind == Kind::Claim.as_str();
     if generated.kind == "Pod" || is_claim && !IN_CLAIM_SPEC.contains(&cause) {
         return None;
     }

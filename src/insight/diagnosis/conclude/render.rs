@@ -166,7 +166,7 @@ fn shorten_errors(mut facts: Facts) -> Facts {
 /// Prefixes the container name with its workload, because many charts name every container `app` or
 /// `main`.
 fn qualify_container(mut facts: Facts) -> Facts {
-    if let (Some(workload), Some(container)) = (facts.get("workload"), facts.get("container"))
+    if let Some(workload) = facts.get("workload") && let Some(container) = facts.get("container")
         && !workload.contains(container)
     {
         let qualified = format!("{workload}/{container}");
@@ -178,10 +178,8 @@ fn qualify_container(mut facts: Facts) -> Facts {
 /// Builds the fix. Its steps name the workload, as the title does, and its commands name the object
 /// itself.
 fn fix(cx: &Context<'_>, finding: &Finding, runbook: &Runbook) -> Fix {
-    let (facts, display_facts) = (
-        &finding.facts,
-        shorten_errors(title_facts(&cx.case, finding)),
-    );
+    let facts = &finding.facts;
+let display_facts = shorten_errors(title_facts(&cx.case, finding));
     let mut steps = sentences(cx, finding, &runbook.fix, &display_facts);
     let is_specific = !steps.is_empty();
     if let Some(meant) = facts.get("intended_object") {

@@ -87,7 +87,8 @@ impl Memo {
     /// reading the logs.
     pub(crate) fn mentions(&self, case: &DiagnosisInput<'_>) -> Arc<Mentions> {
         let logs = &case.logs.recorded_by(&Recorder::default());
-        let (case, version) = (&DiagnosisInput { logs, ..*case }, logs.fingerprint());
+        let case = &DiagnosisInput { logs, ..*case };
+let version = logs.fingerprint();
         let mut mentions = locked(&self.mentions);
         if let Some((_, index)) = mentions
             .as_ref()

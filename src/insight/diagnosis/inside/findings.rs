@@ -171,7 +171,8 @@ impl<'a> Assessment<'a> {
 
     /// Returns a result as evidence.
     pub(super) fn evidence(&self, quote: impl Into<String>) -> Evidence {
-        let (pod, container) = (&self.inspection.pod, &self.inspection.container);
+        let pod = &self.inspection.pod;
+let container = &self.inspection.container;
         Evidence {
             from: Origin::Probe,
             reference: format!("inside {} {container}", pod.meta.key),
@@ -195,7 +196,8 @@ impl<'a> Assessment<'a> {
             ("inspected", &*workload),
         ];
         facts.extend_from_slice(found.facts);
-        let (cx, object) = (&mut self.cx, &found.object);
+        let cx = &mut self.cx;
+let object = &found.object;
         let values = Comparison::between(found.measured, found.needed);
         cx.findings = Findings::default();
         cx.confirm(values, found.runbook, object, found.level, vec![], &facts);

@@ -47,7 +47,8 @@ impl Catalog {
         let mut of_shape = FxHashMap::default();
         let mut variants = vec![Vec::new(); templates.all.len()];
         for shape in &log.shapes {
-            let (id, text) = (templates.index_at(shape.first), log.lines[shape.first].text);
+            let id = templates.index_at(shape.first);
+let text = log.lines[shape.first].text;
             of_shape.entry(shape_hash(text)).or_insert(id);
             variants[id].push(text);
         }
@@ -91,7 +92,8 @@ impl Catalog {
 /// Joins the templates that a reader could not tell apart. The diagnosis separates, for example, a
 /// count of 0 from other counts. Also returns the new ID of each template that was joined to another.
 fn merge(templates: impl Iterator<Item = Listed>) -> (Vec<Listed>, FxHashMap<usize, usize>) {
-    let (mut listed, mut merged) = (Vec::<Listed>::new(), FxHashMap::default());
+    let mut listed = Vec::<Listed>::new();
+let mut merged = FxHashMap::default();
     for template in templates {
         match listed.iter_mut().find(|known| known.pattern == template.pattern) {
             Some(same) => {

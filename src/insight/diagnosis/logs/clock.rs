@@ -82,8 +82,11 @@ fn date(found: &Captures<'_>) -> Option<Stamp> {
     let number = |name: &str| found[name].parse::<i8>().ok();
     let mut months = (1..).zip(MONTHS);
     let named = months.find_map(|(nth, name)| (*name == found["mon"]).then_some(nth));
-    let (year, month) = (found["y"].parse().ok()?, named.or_else(|| number("mon"))?);
-    let (hour, minute, second) = (number("h")?, number("m")?, number("s")?);
+    let year = found["y"].parse().ok()?;
+let month = named.or_else(|| number("mon"))?;
+    let hour = number("h")?;
+let minute = number("m")?;
+let second = number("s")?;
     let local = DateTime::new(year, month, number("d")?, hour, minute, second, 0).ok()?;
     let zone = found
         .name("zone")

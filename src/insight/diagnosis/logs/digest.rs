@@ -264,7 +264,8 @@ impl Reader<'_> {
         let mut entries: Vec<Entry> = Vec::new();
         let mut seen: FxHashMap<u64, Option<usize>> = FxHashMap::default();
         for shape in shapes {
-            let (line, is_old) = (&self.log.lines[shape.last], seen.len() >= MAX_MATCHED);
+            let line = &self.log.lines[shape.last];
+let is_old = seen.len() >= MAX_MATCHED;
             let kept = *seen.entry(identity(line.text, shape)).or_insert_with(|| {
                 if entries.len() >= MAX_ENTRIES || is_old && !self.is_error(line) {
                     return None;

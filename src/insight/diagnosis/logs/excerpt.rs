@@ -43,7 +43,8 @@ pub(crate) fn excerpt(text: &str, times: &[Moment], names: &[&str]) -> Vec<Excer
     chosen.truncate(MAX_LINES);
     chosen.sort_unstable();
     let describe = |(at, rank): (usize, u8)| {
-        let (line, template) = (&log.lines[at], templates.at(at));
+        let line = &log.lines[at];
+let template = templates.at(at);
         let mut text = format!("{}: {}", line.number, Masked::log_entry(line.text));
         if template.last == at && template.count > FEW && line.role != Role::Frame {
             let first = log.lines[template.first].number;
@@ -67,7 +68,8 @@ fn ranks(templates: &Templates<'_>, names: &[&str]) -> Vec<Option<u8>> {
     };
     let has_name = |at: usize| names.iter().any(|name| lines[at].text.contains(name));
     for template in &templates.all {
-        let (first, last) = (template.first, template.last);
+        let first = template.first;
+let last = template.last;
         let is_failure = template.role >= Role::Error || template.outcome == Outcome::Failure;
         let rank = match (is_failure, has_name(last), template.role) {
             (true, true, _) => 0,

@@ -165,7 +165,8 @@ fn shape_of(text: &str) -> u64 {
         b'0'..=b'9' => b'0',
         other => *other,
     }));
-    let (mut unhashed, mut at) = (0, 0);
+    let mut unhashed = 0;
+let mut at = 0;
     while let Some(skipped) = first_digit(&bytes[at..]) {
         at += skipped;
         let mut start = at;

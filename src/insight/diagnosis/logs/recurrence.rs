@@ -126,7 +126,8 @@ impl<'t> Course<'t> {
     }
 
     fn summary(&self, fails_requests: bool) -> Recurrence {
-        let (log, template) = (self.templates.log, self.template);
+        let log = self.templates.log;
+let template = self.template;
         let [first, last] = [template.first, template.last].map(|at| Occurrence {
             line: log.lines[at].number,
             stamp: log.time(at),
@@ -193,10 +194,8 @@ impl<'t> Course<'t> {
         };
         let between = self.recent.windows(2).map(|pair| pair[0] + 1..pair[1]);
         let usual = between.map(|lines| lines.filter(counts).count()).max();
-        let (usual, since) = (
-            usual.unwrap_or_default(),
-            self.after().filter(counts).count(),
-        );
+        let usual = usual.unwrap_or_default();
+let since = self.after().filter(counts).count();
         let during = self.tally(self.recent[0]..self.template.last);
         let is_recovery = |at: usize| {
             let is_progress = match self.templates.at(at).outcome {

@@ -58,7 +58,8 @@ impl Keys {
     /// Returns the index of the template that a further line belongs to, if it is a known one.
     pub(super) fn index_of(&self, line: &str) -> Option<usize> {
         let log = Log::new(line, &[]);
-        let (text, shape) = (log.lines.first()?.text, log.shapes.first()?);
+        let text = log.lines.first()?.text;
+let shape = log.shapes.first()?;
         let words = Words::of(text, shape, Outcome::of(text, shape.role, shape.status));
         self.known.get(&words.key(&self.uses)).copied()
     }

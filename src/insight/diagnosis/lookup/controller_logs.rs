@@ -230,10 +230,8 @@ pub(crate) fn forbidden(cx: &Context<'_>, namespace: &str, kind: &str) -> Option
     let mut lines = mentions
         .lines()
         .map(|(key, entry)| (key, entry, entry.text.replace('\\', "")));
-    let (in_namespace, action) = (
-        format!("in the namespace \"{namespace}\""),
-        format!("create resource \"{kind}\""),
-    );
+    let in_namespace = format!("in the namespace \"{namespace}\"");
+let action = format!("create resource \"{kind}\"");
     let (key, entry, _) =
         lines.find(|(.., text)| text.contains(&action) && text.contains(&in_namespace))?;
     Some(Signal::entry("log:app", key, entry, None))

@@ -9,7 +9,9 @@ use crate::{
 /// Describes an object with a similar name, or with the same name and a related kind or another
 /// namespace.
 pub(crate) fn instead_of(inventory: &Inventory, missing: &ObjectRef) -> Option<String> {
-    let (kind, namespace, name) = (&*missing.kind, &*missing.key.namespace, &missing.key.name);
+    let kind = &*missing.kind;
+let namespace = &*missing.key.namespace;
+let name = &missing.key.name;
     let exists = |kind: &str, namespace: &str| {
         inventory
             .object(&ObjectRef::new(kind, namespace, name))
@@ -40,7 +42,8 @@ if holders.next().is_some() { return None; }
 
 /// Returns the name of a known object that a missing one is a near miss of.
 pub(crate) fn similar_name(inventory: &Inventory, missing: &ObjectRef) -> Option<String> {
-    let (namespace, wanted) = (&missing.key.namespace, &missing.key.name);
+    let namespace = &missing.key.namespace;
+let wanted = &missing.key.name;
     let is_near = |meta: &Meta| {
         let name = meta.name();
         name != wanted && (similar::is_typo(wanted, name) || similar::extends(wanted, name))

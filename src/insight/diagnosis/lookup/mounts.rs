@@ -162,7 +162,8 @@ pub(crate) fn volume_files<'a>(
 impl Mounted<'_> {
     /// Returns its files, by their paths in the container. See [`volume_files`].
     pub(crate) fn files<'a>(&self, cx: &Context<'a>) -> Option<Vec<File<'a>>> {
-        let (root, sub_path) = (self.mount.path.trim_end_matches('/'), &*self.mount.sub_path);
+        let root = self.mount.path.trim_end_matches('/');
+let sub_path = &*self.mount.sub_path;
         let mut files = volume_files(cx, self.pod, self.source)?;
         files.retain(|file| sub_path.is_empty() || is_under(&file.path, sub_path));
         for file in &mut files {

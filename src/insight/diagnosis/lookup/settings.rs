@@ -111,7 +111,8 @@ if !is_plain { return None; }
             Source::Command => Place::Command(container),
             Source::Line(object, key, line) => Place::Key(object.clone(), key.clone(), Some(*line)),
         };
-        let (old, new) = (old.to_string(), new.to_string());
+        let old = old.to_string();
+let new = new.to_string();
         let is_known = self.text.as_ref()?.contains(&old);
         (is_known && !old.is_empty() && old != new).then_some(Correction {
             place,
@@ -161,7 +162,8 @@ if !is_plain { return None; }
         match &self.source {
             Source::Variable(name, None) => format!("variable {name}"),
             Source::Variable(name, Some((object, key))) => {
-                let (kind, holder) = (&object.kind, &object.key.name);
+                let kind = &object.kind;
+let holder = &object.key.name;
                 format!("variable {name} (key {key} of {kind} {holder})")
             }
             Source::Command => format!("the command and args of {}", self.container),
@@ -172,7 +174,8 @@ if !is_plain { return None; }
     }
 
     pub(crate) fn evidence(&self) -> Evidence {
-        let (container, text) = (&self.container, self.text().trim());
+        let container = &self.container;
+let text = self.text().trim();
         match (&self.source, &self.text) {
             (Source::Variable(name, _), None) => {
                 let path = format!("spec.containers[{container}].env[{name}]");

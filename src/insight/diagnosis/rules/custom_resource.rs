@@ -46,7 +46,8 @@ pub(crate) fn examine(cx: &mut Context<'_>, object: &Arc<Custom>) -> bool {
     let before = cx.findings.mark();
     read_status(cx, object, problems);
     cx.read_events(&object.kind, &object.meta, |event| event.warning);
-    let (matched, own) = (cx.findings.has_since(before), cx.findings.mark());
+    let matched = cx.findings.has_since(before);
+let own = cx.findings.mark();
     match &*object.kind {
         "ClusterOperator" => cluster_operator::operands(cx, object),
         "LVMCluster" => lvms::objects(cx),

@@ -29,7 +29,8 @@ pub(crate) fn subject(cx: &mut Context<'_>, object: &Object) {
     {
         return;
     }
-    let (reference, cause) = (object.reference(), causes::UNEXPLAINED);
+    let reference = object.reference();
+let cause = causes::UNEXPLAINED;
     if let Some(event) = last_warning(cx, &reference.kind, object.meta()) {
         return report_event(cx, cause, &reference, confidence::WEAK, event);
     }

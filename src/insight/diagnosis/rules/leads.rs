@@ -111,7 +111,8 @@ pub(crate) fn name_in(cx: &Context<'_>, finding: &Finding, cause: &mut Cause) {
 }
 
 fn leads_for(cx: &Context<'_>, finding: &Finding) -> Vec<Lead> {
-    let (inventory, key) = (cx.inventory(), &finding.object.key);
+    let inventory = cx.inventory();
+let key = &finding.object.key;
     let leads = match &*finding.object.kind {
         "Pod" => inventory.pods.get(key).map_or_else(Vec::new, |pod| {
             let all = [
@@ -150,7 +151,8 @@ fn rollout(cx: &Context<'_>, pod: &Pod, finding: &Finding) -> Option<Lead> {
             .differences
             .compact_sort_by_key(|difference| !difference.affects(container));
     }
-    let (number, baseline) = (rollout.number, rollout.baseline);
+    let number = rollout.number;
+let baseline = rollout.baseline;
     let state = match rollout.baseline_is_ready {
         true => "the working",
         false => "the previous",
@@ -174,7 +176,8 @@ fn rollout(cx: &Context<'_>, pod: &Pod, finding: &Finding) -> Option<Lead> {
 /// The changes by admission that bear on the failure. Most pods are changed in some way, so a change
 /// counts only if it added the failing container, or if the error is about its area.
 fn admitted(inventory: &Inventory, pod: &Pod, finding: &Finding) -> Option<Lead> {
-    let (areas, container) = (areas(finding), finding.facts.get("container"));
+    let areas = areas(finding);
+let container = finding.facts.get("container");
     let container = if pod.node.is_some() { container } else { None };
     let bears_on_failure = |difference: &Difference| {
         let is_injected = difference.area == Area::Container && difference.change == Delta::Added;
@@ -221,7 +224,8 @@ fn host(inventory: &Inventory, pod: &Pod) -> Option<Lead> {
 
 fn odd_node(own: &Node, peers: &[&Node], differences: Vec<Difference>) -> Lead {
     let names: Vec<&str> = peers.iter().map(|peer| &**peer.meta.name()).collect();
-    let (name, names) = (own.meta.name(), join_truncated(&names, 2));
+    let name = own.meta.name();
+let names = join_truncated(&names, 2);
     Lead {
         runbook: causes::NODE_DIFFERS,
         comparison: format!("node {name} differs from {names}"),

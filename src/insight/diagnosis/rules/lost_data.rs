@@ -47,7 +47,8 @@ pub(crate) fn report(cx: &mut Context<'_>, pvc: &Key) -> bool {
     let former = inventory.exists(&ObjectRef::new(Kind::Volume.as_str(), "", &lost.pv));
     let record = field(&object, "the history of incidents", record);
     let values = Comparison::absent(record.clone(), &former);
-    let (name, when) = (pvc.to_string(), lost.when());
+    let name = pvc.to_string();
+let when = lost.when();
     let mut facts = vec![("pvc", &*name), ("former", &*lost.pv), ("when", &*when)];
     let copies = copies_before_loss(inventory, pvc, cx.case.now).unwrap_or_default();
     let copy = copies.first().map(|copy| match Kind::parse(&copy.kind) {

@@ -236,7 +236,8 @@ fn log(cx: &mut Context<'_>, object: &ObjectRef, key: &LogKey) -> bool {
             .collect();
         cx.report_or_note(fault, cause, object, confidence::WEAK, evidence, &facts);
     } else if let Some(last) = last {
-        let (evidence, facts) = (vec![signal(last).evidence()], [("error", &*last.message())]);
+        let evidence = vec![signal(last).evidence()];
+let facts = [("error", &*last.message())];
         cx.report(
             causes::LOG_ENDS_WITH_ERROR,
             object,

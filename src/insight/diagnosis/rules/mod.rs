@@ -101,7 +101,8 @@ pub(crate) fn examine(cx: &mut Context<'_>, object: &Object) -> bool {
 
 /// Reports an object that is stuck terminating because a finalizer is not being removed.
 fn stuck_terminating(cx: &mut Context<'_>, object: &Object) -> bool {
-    let (reference, meta) = (object.reference(), object.meta());
+    let reference = object.reference();
+let meta = object.meta();
     if !cx.is_terminating_for(meta, DELETION_GRACE) {
         return false;
     }
@@ -136,10 +137,8 @@ pub(crate) fn report_finalizers(
 ) {
     let finalizers = meta.finalizers.join(", ");
     evidence.insert(0, field(object, "metadata.finalizers", &finalizers));
-    let (values, facts) = (
-        held_by_finalizers(object, meta),
-        [("finalizer", &*finalizers)],
-    );
+    let values = held_by_finalizers(object, meta);
+let facts = [("finalizer", &*finalizers)];
     cx.confirm(
         values,
         causes::FINALIZER_STUCK,

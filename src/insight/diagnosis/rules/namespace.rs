@@ -32,7 +32,8 @@ pub(crate) fn examine(cx: &mut Context<'_>, namespace: &Arc<Namespace>) -> bool 
     if !terminating {
         return false;
     }
-    let (object, cause) = (namespace.reference(), causes::NAMESPACE_TERMINATING);
+    let object = namespace.reference();
+let cause = causes::NAMESPACE_TERMINATING;
     let mut raised = namespace
         .conditions
         .iter()

@@ -25,7 +25,8 @@ pub(crate) fn behind_missing(
     let full = limits.find_map(|(quota, (resource, hard))| {
         let used = quota.used.of(resource);
         let confidence = leaves_no_room(cx, kind, resource, used, hard)?;
-        let (used, hard) = (amount(resource, used), amount(resource, hard));
+        let used = amount(resource, used);
+let hard = amount(resource, hard);
         Some((
             quota,
             resource,

@@ -41,7 +41,8 @@ pub(crate) fn lacks_companion(cx: &mut Context<'_>, object: &Custom) -> bool {
     else {
         return false;
     };
-    let (inventory, namespace) = (cx.inventory(), object.meta.namespace());
+    let inventory = cx.inventory();
+let namespace = object.meta.namespace();
     let is_absent = |kind: &&str| match inventory.list_of(kind, namespace) {
         Lookup::Found(all) => all.is_empty(),
         other => other.is_absent(),
@@ -54,12 +55,14 @@ pub(crate) fn lacks_companion(cx: &mut Context<'_>, object: &Custom) -> bool {
     if is_new || !needed.iter().all(is_absent) {
         return false;
     }
-    let (reference, needed) = (object.reference(), needed.join(" or "));
+    let reference = object.reference();
+let needed = needed.join(" or ");
     let text = format!("{namespace} has no {needed}");
     cx.fail(&text, "");
     let evidence = vec![field(&reference, "(compared with its namespace)", text)];
     // Another program may do the companion's work.
-    let (cause, facts) = (causes::COMPANION_MISSING, [("needed", &*needed)]);
+    let cause = causes::COMPANION_MISSING;
+let facts = [("needed", &*needed)];
     cx.report(cause, &reference, confidence::STRONG, evidence, &facts);
     true
 }
@@ -72,7 +75,8 @@ fn missing_reference(
     missing: &ObjectRef,
     problems: &[Problem],
 ) {
-    let (reference, name) = (object.reference(), &missing.key.name);
+    let reference = object.reference();
+let name = &missing.key.name;
     let is_named = |problem: &&Problem| words::contains_word(&problem.text, name);
     if name == object.meta.name() {
         return;
@@ -87,7 +91,8 @@ let Some(problem) = problems
     let state = cx.inventory().exists(missing);
     if let values @ Some(_) = Comparison::absent(field(&reference, "spec", &name), &state) {
         let evidence = vec![field(&reference, &problem.path, &problem.text)];
-        let (cause, facts) = (causes::COMPANION_MISSING, [("missing", &*name)]);
+        let cause = causes::COMPANION_MISSING;
+let facts = [("missing", &*name)];
         cx.confirm(
             values,
             cause,
@@ -106,7 +111,8 @@ pub(crate) fn examine(
     problems: &[Problem],
     is_matched: bool,
 ) -> bool {
-    let (graph, reference) = (cx.graph(), object.reference());
+    let graph = cx.graph();
+let reference = object.reference();
     let mut related = graph.targets(&reference, Relation::RefersTo);
     if !is_matched {
 for named in related.iter() {

@@ -226,7 +226,8 @@ fn refusals(cx: &mut Context<'_>, kind: &str, meta: &Meta) -> usize {
 
 /// Examines a Job. Returns whether it is failing.
 pub(crate) fn job(cx: &mut Context<'_>, job: &Arc<Job>) -> bool {
-    let (name, conditions) = (&job.meta.key, job.conditions.as_slice());
+    let name = &job.meta.key;
+let conditions = job.conditions.as_slice();
     let failed = conditions.condition("Failed");
     let failed = failed.filter(|condition| condition.status == ConditionStatus::True);
     let counts = format!("{} active, {} succeeded", job.active, job.succeeded);

@@ -157,7 +157,9 @@ impl RawPattern {
 pub fn bundled_runbooks() -> Result<Vec<Runbook>, RunbookError> {
     // One at a time, because the tree of all of them takes megabytes.
     let starts = memchr::memmem::find_iter(BUNDLED.as_bytes(), "\n[[runbook]]\n");
-    let (mut all, mut topics, mut from) = (Vec::new(), BTreeMap::new(), 0);
+    let mut all = Vec::new();
+let mut topics = BTreeMap::new();
+let mut from = 0;
     for to in starts.chain([BUNDLED.len()]) {
         let text = &BUNDLED[std::mem::replace(&mut from, to)..to];
         all.extend(parse(BUNDLED_FILE, text, true, &mut topics)?);
@@ -193,7 +195,8 @@ fn parse(
     let mut seen_ids: BTreeMap<String, usize> = BTreeMap::new();
     let mut out = Vec::with_capacity(parsed.runbook.len());
     for entry in parsed.runbook {
-        let (id, offset) = (entry.id.get_ref(), entry.id.span().start);
+        let id = entry.id.get_ref();
+let offset = entry.id.span().start;
         if let Some(before) = seen_ids.insert(id.clone(), offset) {
             let line = reader.line(before);
             let message =

@@ -173,7 +173,8 @@ impl Literals {
 
     /// Joins adjacent letters into literals: `(?i)` makes each letter a class of its own.
     fn sequence(&mut self, parts: &[Hir]) -> Requirement {
-        let (mut all, mut run) = (Vec::new(), Vec::new());
+        let mut all = Vec::new();
+let mut run = Vec::new();
         for part in parts {
             if let HirKind::Literal(literal) = part.kind() {
                 for byte in &literal.0 {

@@ -42,7 +42,8 @@ pub(super) fn check_all(
     conditions: &[Condition],
     value: &dyn Fn(&str) -> Option<String>,
 ) -> Option<Unrefuted> {
-    let (mut is_known, mut captured) = (true, Facts::new());
+    let mut is_known = true;
+let mut captured = Facts::new();
     for condition in conditions {
         match value(&condition.fact) {
             Some(value) => {

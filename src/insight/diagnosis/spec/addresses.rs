@@ -77,7 +77,8 @@ impl Address {
     }
 
     pub(crate) fn endpoint(&self) -> Endpoint {
-        let (host, port) = (self.host.clone(), self.port);
+        let host = self.host.clone();
+let port = self.port;
         Endpoint { host, port }
     }
 

@@ -71,8 +71,10 @@ impl Links<'_> {
 
     /// Adds all links from the object.
     pub(super) fn collect(&mut self, manifest: &Value) {
-        let (inventory, from) = (self.input.inventory, &self.from.object);
-        let (kind, is_close) = (Kind::parse(&from.kind), self.from.distance <= CLOSE);
+        let inventory = self.input.inventory;
+let from = &self.from.object;
+        let kind = Kind::parse(&from.kind);
+let is_close = self.from.distance <= CLOSE;
         // These lead to everything in them, and to the tools that make them.
         if !is_close && matches!(kind, Some(Kind::App | Kind::Namespace)) {
             return;
@@ -105,8 +107,10 @@ impl Links<'_> {
 
     /// Returns the sources of a relation near the fault. Half the cluster may use a node or a class.
     fn sources(&self, relation: Relation, is_close: bool) -> Vec<ObjectRef> {
-        let (inventory, from) = (self.input.inventory, &self.from.object);
-        let (home, is_shared) = (&self.search.home, from.key.namespace.is_empty());
+        let inventory = self.input.inventory;
+let from = &self.from.object;
+        let home = &self.search.home;
+let is_shared = from.key.namespace.is_empty();
         let mut sources = Vec::new();
         if is_shared && (self.from.distance == 0 || relation == Relation::RunsOn) {
             sources = self.graph.sources(from, relation);
@@ -159,7 +163,8 @@ pv.phase == "Bound" && pv.claim.as_ref().is_some_and(|(pvc, _)| !self.search.hom
     /// Returns the objects at the ends of the links. Within a kind, those on the subject's node come
     /// first, then those that fail, then the newest. Dozens of one kind must not crowd out the rest.
     pub(super) fn follow(mut self) -> Vec<Related> {
-        let (mut found, search) = (std::mem::take(&mut self.found), self.search);
+        let mut found = std::mem::take(&mut self.found);
+let search = self.search;
         found.compact_sort_by_cached_key(|(to, (cost, _))| {
             let object = self.input.inventory.object(to);
             let is_local = matches!(&object, Some(Object::Pod(pod)) if pod.node.is_some() && pod.node == search.node);

@@ -64,7 +64,8 @@ pub(super) fn programs(inventory: &Inventory) -> Vec<ObjectRef> {
 
 impl Links<'_> {
     pub(super) fn by_name(&mut self, manifest: &Value, is_close: bool) {
-        let (input, from) = (self.input, &self.from.object);
+        let input = self.input;
+let from = &self.from.object;
         self.in_manifest("", manifest);
         let Some(object) = input.inventory.object(from) else {
             return;
@@ -75,7 +76,8 @@ impl Links<'_> {
         for event in warnings.take(SEARCHED_LINES) {
             self.in_text(&event.message, "");
         }
-        let (namespace, name) = (&from.key.namespace, &from.key.name);
+        let namespace = &from.key.namespace;
+let name = &from.key.name;
         let logs = input.logs.of_pod(namespace, name);
         if matches!(object, Object::Pod(_)) {
 for (_, text) in logs {
@@ -129,7 +131,8 @@ let scopes = distinct(homes);
     /// namespace beside it.
     fn in_text(&mut self, text: &str, field: &str) {
         let end = (0..=text.len().min(SEARCHED_BYTES)).rfind(|at| text.is_char_boundary(*at));
-        let (text, from) = (&text[..end.unwrap_or_default()], &self.from.object);
+        let text = &text[..end.unwrap_or_default()];
+let from = &self.from.object;
         let context = format!("{field} {text}").to_lowercase();
         let own = [from.key.namespace.as_str(), ""];
         let stated: BTreeSet<&str> = words(field).chain(words(text)).chain(own).collect();

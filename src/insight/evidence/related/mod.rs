@@ -72,7 +72,8 @@ impl Search {
         diagnosis: &Diagnosis,
         incidents: &[Incident],
     ) -> Self {
-        let (inventory, subject) = (input.inventory, &diagnosis.subject);
+        let inventory = input.inventory;
+let subject = &diagnosis.subject;
         let starts = of_diagnosis(input, diagnosis);
         let node = starts
             .iter()

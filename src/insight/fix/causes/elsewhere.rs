@@ -59,7 +59,9 @@ pub(super) fn explain(input: &FixInput<'_>, cause: &Cause) -> NoFix {
 }
 
 fn place(input: &FixInput<'_>, cause: &Cause) -> Option<String> {
-    let (inventory, object, id) = (input.inventory, &cause.object, &*cause.runbook);
+    let inventory = input.inventory;
+let object = &cause.object;
+let id = &*cause.runbook;
     let is_proxmox = object.is_guest()
         || cause_groups::PROXMOX.contains(&id)
         || inventory.has_of_proxmox(object);

@@ -47,7 +47,8 @@ let directory = mount.directory()?;
 pub(super) fn detach_on_stop(input: &FixInput<'_>, cause: &Cause) -> Result<Proposal, NoFix> {
     let target = Target::of(input, &cause.object)?;
     let pod = quoted_pods(input.inventory, cause).next();
-    let (mut edits, mut grace) = (Vec::new(), None);
+    let mut edits = Vec::new();
+let mut grace = None;
     for mount in mounts_of(input, cause) {
         let container = target.container(&mount.container.name);
         if let Some(container) = container.filter(|container| container.spec["lifecycle"]["preStop"].is_null())

@@ -95,7 +95,8 @@ fn propose(
     previous: &Container,
     current: &Container,
 ) -> Result<Proposal, NoFix> {
-    let (target, image) = (&failing.target, &*previous.image);
+    let target = &failing.target;
+let image = &*previous.image;
     if failing.container.image != current.image {
         return Err(NoFix::AlreadyApplied(target.object.clone()));
     }

@@ -40,7 +40,9 @@ pub(super) fn limit_ranges(inventory: &Inventory, object: &ObjectRef) -> Vec<Obj
 
 pub(super) fn raise_limit(input: &FixInput<'_>, cause: &Cause) -> Result<Proposal, NoFix> {
     let failing = Failing::of(input, cause)?;
-    let (target, container, label) = (&failing.target, failing.declared()?, failing.label());
+    let target = &failing.target;
+let container = failing.declared()?;
+let label = failing.label();
     let Some(limit) = failing.container.limits.get("memory") else {
         return Err(NoFix::Choices {
             question: format!(
@@ -111,7 +113,8 @@ pub(super) fn raise_limit(input: &FixInput<'_>, cause: &Cause) -> Result<Proposa
 
 /// Proposes a limit for a container that has none.
 fn first_limit(input: &FixInput<'_>, failing: &Failing<'_>) -> Result<Proposal, NoFix> {
-    let (target, label) = (&failing.target, failing.label());
+    let target = &failing.target;
+let label = failing.label();
     let path = failing
         .declared()?
         .field(&["resources", "limits", "memory"]);

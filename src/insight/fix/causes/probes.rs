@@ -32,7 +32,8 @@ pub(super) fn port(
     probe: &str,
 ) -> Result<Proposal, NoFix> {
     let failing = Failing::of(input, cause)?;
-    let (container, label) = (failing.declared()?, failing.label());
+    let container = failing.declared()?;
+let label = failing.label();
     let found = review
         .grounds
         .map_or(&[][..], |grounds| grounds.probe_ports.as_slice());
@@ -67,7 +68,8 @@ pub(super) fn port(
 
 pub(super) fn timeout(input: &FixInput<'_>, cause: &Cause, probe: &str) -> Result<Proposal, NoFix> {
     let failing = Failing::of(input, cause)?;
-    let (container, field) = (failing.declared()?, format!("{probe}Probe"));
+    let container = failing.declared()?;
+let field = format!("{probe}Probe");
     let declared = &container.spec[&field];
     if declared.is_null() || number(declared, "timeoutSeconds", 1) > 1 {
         return Err(NoFix::AlreadyApplied(failing.target.object.clone()));
@@ -94,7 +96,8 @@ pub(super) fn timeout(input: &FixInput<'_>, cause: &Cause, probe: &str) -> Resul
 /// Holds the liveness probe back until the container has started.
 pub(super) fn delay_liveness(input: &FixInput<'_>, cause: &Cause) -> Result<Proposal, NoFix> {
     let failing = Failing::of(input, cause)?;
-    let (container, label) = (failing.declared()?, failing.label());
+    let container = failing.declared()?;
+let label = failing.label();
     let liveness = &container.spec["livenessProbe"];
     if liveness.is_null() || !container.spec["startupProbe"].is_null() {
         return Err(NoFix::AlreadyApplied(failing.target.object.clone()));
@@ -130,7 +133,8 @@ pub(super) fn delay_liveness(input: &FixInput<'_>, cause: &Cause) -> Result<Prop
 /// Gives a container more time to pass its startup probe.
 pub(super) fn extend_startup(input: &FixInput<'_>, cause: &Cause) -> Result<Proposal, NoFix> {
     let failing = Failing::of(input, cause)?;
-    let (container, label) = (failing.declared()?, failing.label());
+    let container = failing.declared()?;
+let label = failing.label();
     let probe = &container.spec["startupProbe"];
     let allowed = allowed_seconds(probe);
     let mut quotes = cause.evidence.iter().map(|evidence| &evidence.quote);

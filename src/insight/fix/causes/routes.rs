@@ -31,8 +31,11 @@ pub(super) fn backend_port(
     cause: &Cause,
 ) -> Result<Proposal, NoFix> {
     let target = Target::of(input, &cause.object)?;
-    let (kind, name) = (&*target.object.kind, target.name());
-    let (mut edits, mut reasons, mut last) = (Vec::new(), Vec::new(), String::new());
+    let kind = &*target.object.kind;
+let name = target.name();
+    let mut edits = Vec::new();
+let mut reasons = Vec::new();
+let mut last = String::new();
     for backend in backends(&target) {
         let given = target.at(&backend.path);
         let wrong = given.get("number").or(given.get("name")).unwrap_or(given);
@@ -77,7 +80,8 @@ pub(super) fn backend_port(
 
 /// Returns the edit that names `port`, and the name or number that it uses.
 fn edit_for(kind: &str, path: FieldPath, wrong: &Value, port: &ServicePort) -> (FieldEdit, String) {
-    let (number, name) = (port.port.to_string(), port.name.to_string());
+    let number = port.port.to_string();
+let name = port.name.to_string();
     match kind {
         // A Route names a port of the endpoints: by the Service's name for it, or the pod's number.
         "Route" if name.is_empty() => {

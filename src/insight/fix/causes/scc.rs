@@ -52,12 +52,10 @@ fn propose(
     sccs: &Sccs<'_>,
     remedy: &SccRemedy<'_>,
 ) -> Option<Proposal> {
-    let (name, account, scc, fields) = (
-        target.name(),
-        service_account(pod),
-        remedy.scc.name,
-        remedy.fields(),
-    );
+    let name = target.name();
+let account = service_account(pod);
+let scc = remedy.scc.name;
+let fields = remedy.fields();
     let summary = match (remedy.is_granted, remedy.refused.is_empty()) {
         (true, _) => format!("Remove {fields} from {name}"),
         (false, true) => format!("Grant SCC {scc} to ServiceAccount {account}"),
@@ -105,7 +103,8 @@ fn removals(
         return None;
     }
     let is_refused = |privilege: &Privilege| sccs.forbids(remedy.scc.name, privilege);
-    let (mut pod, mut edits) = (pod.clone(), Vec::<FieldEdit>::new());
+    let mut pod = pod.clone();
+let mut edits = Vec::<FieldEdit>::new();
     // Removing the user of a container uncovers that of the pod.
     while let Some(PrivilegeField { privilege, path }) = PrivilegeField::all(&pod)
         .into_iter()

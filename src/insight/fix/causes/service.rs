@@ -112,7 +112,9 @@ pub(super) fn target_port(
             .grounds
             .is_some_and(|grounds| grounds.is_unserved(port.port))
     };
-    let (mut edits, mut reasons, mut numbers) = (Vec::new(), Vec::new(), Vec::new());
+    let mut edits = Vec::new();
+let mut reasons = Vec::new();
+let mut numbers = Vec::new();
     let candidates = review
         .grounds
         .iter()

@@ -92,7 +92,8 @@ let Some(claim) = claim else {
 
 pub(super) fn expand(input: &FixInput<'_>, cause: &Cause) -> Result<Proposal, NoFix> {
     let declared = DeclaredClaim::of(input, cause)?;
-    let (claim, name) = (declared.claim, declared.claim.meta.name());
+    let claim = declared.claim;
+let name = declared.claim.meta.name();
     if !claim.capacity.is_zero() && claim.requested > claim.capacity {
         return Err(NoFix::AlreadyApplied(cause.object.clone()));
     }
@@ -145,7 +146,8 @@ pub(super) fn expand(input: &FixInput<'_>, cause: &Cause) -> Result<Proposal, No
 
 pub(super) fn class(input: &FixInput<'_>, cause: &Cause) -> Result<Proposal, NoFix> {
     let declared = DeclaredClaim::of(input, cause)?;
-    let (claim, name) = (declared.claim, declared.claim.meta.name());
+    let claim = declared.claim;
+let name = declared.claim.meta.name();
     if claim.phase == "Bound" {
         return undecided(format!(
             "PVC {name} is bound, and its StorageClass is immutable: move its data to a new PVC"

@@ -24,12 +24,16 @@ pub(super) fn propose(
     edits: Vec<FieldEdit>,
 ) -> Result<Proposal, NoFix> {
     let name = finding.object.container.as_deref().unwrap_or_default();
-    let (inventory, label) = (input.inventory, target.label(name));
+    let inventory = input.inventory;
+let label = target.label(name);
     let pods = inventory.pods.in_namespace(&target.object.key.namespace);
     let pods = pods.filter(|pod| declared_object(inventory, &pod.reference()) == target.object);
     let pods: Vec<_> = pods.collect();
-    let (mut reason, mut notes, mut is_guess) = (Vec::new(), Vec::new(), false);
-    let (mut question, mut chosen) = (None, Vec::new());
+    let mut reason = Vec::new();
+let mut notes = Vec::new();
+let mut is_guess = false;
+    let mut question = None;
+let mut chosen = Vec::new();
     for edit in &edits {
         let Some((resource, limit)) = limit_of(edit) else {
             chosen.push(edit.clone());

@@ -39,7 +39,8 @@ pub(super) fn propose(
         }
         target.object
     };
-    let (kind, metadata) = (text(&manifest["kind"]), &manifest["metadata"]);
+    let kind = text(&manifest["kind"]);
+let metadata = &manifest["metadata"];
     Ok(Proposal {
         object,
         summary: format!(

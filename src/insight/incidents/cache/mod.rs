@@ -358,8 +358,10 @@ impl Cache {
         namespace: &Text,
         known: &FxHashSet<&ObjectRef>,
     ) -> NewSweep {
-        let (mut notable, mut other_inputs) = (Vec::new(), Inputs::default());
-        let (mut diagnoses, mut computed) = (Vec::new(), 0);
+        let mut notable = Vec::new();
+let mut other_inputs = Inputs::default();
+        let mut diagnoses = Vec::new();
+let mut computed = 0;
         let recording = Recording::new(case);
         for subject in candidates::subjects(case.inventory, namespace) {
             let (is_left, inputs) = recording.run(|case| {

@@ -37,7 +37,8 @@ fn case<'a>((dump, runbooks, profile): &'a (Dump, Runbooks, Profile)) -> Diagnos
 
 #[test]
 fn nothing_is_diagnosed_again_until_its_inputs_change() {
-    let (mut lab, mut cache) = (lab(), Cache::default());
+    let mut lab = lab();
+let mut cache = Cache::default();
     cache.scan(&case(&lab), &[]);
     let all = cache.computed;
     cache.scan(&case(&lab), &[]);
@@ -56,10 +57,12 @@ fn nothing_is_diagnosed_again_until_its_inputs_change() {
 
 #[test]
 fn an_unchanged_diagnosis_is_stored_once() {
-    let (mut lab, mut cache) = (lab(), Cache::default());
+    let mut lab = lab();
+let mut cache = Cache::default();
     let before = cache.scan(&case(&lab), &[]);
     let subject = before.diagnoses.keys().find(|object| object.kind == "Pod");
-    let (subject, computed) = (subject.unwrap(), cache.computed);
+    let subject = subject.unwrap();
+let computed = cache.computed;
     let pod = lab.0.inventory.object(subject).unwrap();
     lab.0
         .inventory
@@ -74,7 +77,8 @@ fn an_unchanged_diagnosis_is_stored_once() {
 
 #[test]
 fn a_starting_pod_is_diagnosed_again_when_a_grace_period_ends() {
-    let (mut lab, mut cache) = (lab(), Cache::default());
+    let mut lab = lab();
+let mut cache = Cache::default();
     let start = lab.0.now;
     let mut pod = Pod {
         node: Some("node1".into()),
@@ -106,7 +110,8 @@ fn a_starting_pod_is_diagnosed_again_when_a_grace_period_ends() {
 
 #[test]
 fn a_healthy_diagnosis_is_kept_only_when_it_is_asked_for() {
-    let (lab, mut cache) = (lab(), Cache::default());
+    let lab = lab();
+let mut cache = Cache::default();
     let case = case(&lab);
     cache.scan(&case, &[]);
     let mut dropped = cache
@@ -219,8 +224,10 @@ fn rows(incidents: &[Incident]) -> BTreeSet<String> {
 
 #[test]
 fn the_scan_of_the_console_equals_a_fresh_one_after_random_changes() {
-    let (mut lab, mut cache) = (lab(), Cache::continuous());
-    let (mut random, mut changes) = (fastrand::Rng::with_seed(19), Vec::new());
+    let mut lab = lab();
+let mut cache = Cache::continuous();
+    let mut random = fastrand::Rng::with_seed(19);
+let mut changes = Vec::new();
     for _ in 0..60 {
         changes.push(change_something(&mut lab.0, &mut random));
         let logs = &cache.compact_logs(&case(&lab));
@@ -249,7 +256,8 @@ fn work(lab: &mut (Dump, Runbooks, Profile), cache: &mut Cache) -> usize {
 
 #[test]
 fn another_restart_costs_no_diagnosis_unless_it_ends_differently() {
-    let (mut lab, mut cache) = (lab(), Cache::continuous());
+    let mut lab = lab();
+let mut cache = Cache::continuous();
     let crashing = lab
         .0
         .inventory
@@ -266,7 +274,8 @@ fn another_restart_costs_no_diagnosis_unless_it_ends_differently() {
         work(&mut lab, &mut cache)
     };
     let all = crash(20, 1);
-    let (same, other) = (crash(21, 1), crash(22, 139));
+    let same = crash(21, 1);
+let other = crash(22, 139);
     assert!(
         same == 0 && (1..all / 3).contains(&other),
         "{same} and {other} of {all}"
@@ -275,7 +284,8 @@ fn another_restart_costs_no_diagnosis_unless_it_ends_differently() {
 
 #[test]
 fn a_log_that_is_read_again_costs_diagnoses_only_if_it_says_something_new() {
-    let (mut lab, mut cache) = (lab(), Cache::continuous());
+    let mut lab = lab();
+let mut cache = Cache::continuous();
     let pod = lab
         .0
         .inventory
@@ -292,10 +302,8 @@ fn a_log_that_is_read_again_costs_diagnoses_only_if_it_says_something_new() {
         computed
     };
     let all = read("INFO served request 1\n");
-    let (same, other) = (
-        read("INFO served request 2\n"),
-        read("ERROR write /data/x: no space left on device\n"),
-    );
+    let same = read("INFO served request 2\n");
+let other = read("ERROR write /data/x: no space left on device\n");
     assert!(
         same <= 3 && (same + 1..all / 4).contains(&other),
         "{same} and {other} of {all}"

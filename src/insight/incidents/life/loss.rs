@@ -50,7 +50,8 @@ fn fate(
     let manifest = saved.and_then(|saved| saved.volume.as_ref());
     let has_successor = inventory.volumes.find("", pv).is_some()
         || manifest.is_some_and(|manifest| with_same_storage(inventory, manifest).is_some());
-    let (policy, phase) = (&*mark.policy, &*mark.phase);
+    let policy = &*mark.policy;
+let phase = &*mark.phase;
     let unknown = |reason: String| Some(Fate::Unknown(reason));
     match (phase, holder) {
         _ if has_successor && (policy != DELETE || holder.is_some()) => Some(Fate::Continued),

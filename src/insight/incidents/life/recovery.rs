@@ -24,10 +24,8 @@ pub(crate) fn is_settled(since: Time, now: Time) -> bool {
 pub(crate) fn is_recovering(inventory: &Inventory, profile: &Profile, cause: &Cause) -> bool {
     // The usage is measured only now and then, and may be from before an expansion.
     let has_room = || {
-        let (pvc, mut usage) = (
-            inventory.claims.get(&cause.object.key)?,
-            inventory.volume_usage.get(&cause.object.key)?.clone(),
-        );
+        let pvc = inventory.claims.get(&cause.object.key)?;
+let mut usage = inventory.volume_usage.get(&cause.object.key)?.clone();
         let size = pvc.capacity.value().unsigned_abs();
         if size > usage.capacity + usage.capacity / 5 {
             usage.capacity = size;

@@ -37,11 +37,9 @@ pub(super) fn find(cx: &PolicyContext<'_>) -> Vec<Finding> {
 }
 
 fn account_finding(cx: &PolicyContext<'_>, account: &Key) -> Finding {
-    let (id, severity, kind) = (
-        "service-account-too-broad",
-        Severity::Critical,
-        "ServiceAccount",
-    );
+    let id = "service-account-too-broad";
+let severity = Severity::Critical;
+let kind = "ServiceAccount";
     let existing = cx
         .inventory
         .custom(kind)

@@ -22,7 +22,8 @@ pub(in crate::insight::policy) fn check(cx: &PolicyContext<'_>) -> (Vec<Finding>
     let Some(sources) = cx.extras.ansible.as_ref() else {
         return Default::default();
     };
-    let (mut findings, mut unknown) = (Vec::new(), Vec::new());
+    let mut findings = Vec::new();
+let mut unknown = Vec::new();
     let guests = cx
         .inventory
         .proxmox
@@ -95,7 +96,8 @@ fn differs(
         else {
             continue;
         };
-        let (name, title) = (resource.name(), guest.title());
+        let name = resource.name();
+let title = guest.title();
         let (amount, actual) = match (*amount, resource.of(guest)) {
             (Some(amount), Some(actual)) => (amount, actual),
             (None, _) => {
@@ -109,7 +111,8 @@ fn differs(
         };
         let mut amounts = declared().filter_map(|size| size.amount);
         if !amounts.any(|amount| agrees(guest, resource, amount, actual)) {
-            let (actual, amount) = (resource.format(actual), resource.format(amount));
+            let actual = resource.format(actual);
+let amount = resource.format(amount);
             let quote = format!("{name} of {title}: {actual}, but {amount} in {at} ({variable})");
             finding = finding.with_evidence(at.to_string(), quote);
         }

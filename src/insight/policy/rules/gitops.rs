@@ -41,7 +41,8 @@ fn finding(cx: &PolicyContext<'_>, id: &str, severity: Severity, app: &App) -> F
 
 fn patch(app: &App, policy: Value) -> String {
     let change = json!({"spec": {"syncPolicy": policy}});
-    let (namespace, name) = (app.namespace_there(), &app.meta.key.name);
+    let namespace = app.namespace_there();
+let name = &app.meta.key.name;
     manifest(
         Kind::App.as_str(),
         &Kind::App.api_version(),

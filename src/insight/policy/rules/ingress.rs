@@ -237,7 +237,7 @@ fn expiring(cx: &PolicyContext<'_>, certificate: &Custom) -> Option<Finding> {
     };
     let kind = Kind::Certificate.as_str();
     let mut finding = cx.finding("certificate-expiring", severity, kind, &certificate.meta);
-    if let (Some(at), true) = (expiry, within(rules.certificate_days)) {
+    if let Some(at) = expiry && within(rules.certificate_days) {
         let days = left.map_or(0, |left| left.as_hours() / 24);
         let day = at.strftime("%Y-%m-%d");
         let quote = if days < 0 || left.is_some_and(|left| left.is_negative()) {

@@ -83,7 +83,8 @@ fn on_slow_node(cx: &PolicyContext<'_>, workload: &PolicyWorkload<'_>) -> Option
             .max()
             .unwrap_or_default()
     };
-    let (fast, slow) = (weight(&is_fast), weight(&is_slow));
+    let fast = weight(&is_fast);
+let slow = weight(&is_slow);
     let field = "affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution";
     let mut evidence = Vec::new();
     if slow > 0 && slow >= fast {

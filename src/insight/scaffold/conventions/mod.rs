@@ -164,7 +164,8 @@ if has_kind && objects.len() == 1 && let Some(name) = file_name(&models) && !pat
                 .map(|one| self.model(one, new))
                 .collect()
         };
-        let (mut near, mut beside) = (found.clone(), found.clone());
+        let mut near = found.clone();
+let mut beside = found.clone();
         let (namespace, _) = self.new;
         near.retain(|one| one.namespace == namespace);
         beside.retain(|one| is_beside(one));
@@ -233,7 +234,8 @@ impl Follower<'_> {
         let kind = text(&object["kind"]).to_owned();
         let all = examples(self.models);
         let is_enough_alone = CONNECTING.contains(&kind.as_str()) && self.only.is_none();
-        let (mut taken, mut left) = (Vec::new(), Vec::new());
+        let mut taken = Vec::new();
+let mut left = Vec::new();
         for (of_kind, at, may_be_alone) in PLACES {
             let applies = (of_kind.is_empty() || of_kind == kind)
                 && self.only.is_none_or(|only| only == at)
@@ -304,7 +306,8 @@ fn edits(object: &Value, at: &str, shared: Value) -> Vec<(String, FieldEdit)> {
                     None => true,
                 });
             let edits = new.map(|(key, value)| {
-                let (path, op) = (path.clone().keys(&[&key]), EditOp::Set(value));
+                let path = path.clone().keys(&[&key]);
+let op = EditOp::Set(value);
                 (key, FieldEdit { path, op })
             });
             edits.collect()
@@ -312,7 +315,8 @@ fn edits(object: &Value, at: &str, shared: Value) -> Vec<(String, FieldEdit)> {
         Value::Array(list) => {
             let new = list.into_iter().filter(|item| !items(own).contains(item));
             let edits = new.map(|item| {
-                let (path, op) = (path.clone(), EditOp::Append(item));
+                let path = path.clone();
+let op = EditOp::Append(item);
                 (file_name(at).to_owned(), FieldEdit { path, op })
             });
             edits.collect()

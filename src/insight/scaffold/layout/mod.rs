@@ -58,7 +58,8 @@ impl Placement<'_> {
         namespace_in: NamespaceIn,
         scaffold: &mut Scaffold,
     ) -> Result<(), ScaffoldError> {
-        let (name, namespace) = (&self.destination.name, self.destination.namespace.as_str());
+        let name = &self.destination.name;
+let namespace = self.destination.namespace.as_str();
         scaffold.notes.splice(..0, self.notes.iter().cloned());
         let argocd_namespace = self.argocd_namespace(site, &mut scaffold.notes);
         let mut objects = duplicates::objects_in(&scaffold.files)?;
@@ -228,8 +229,8 @@ NamespaceIn::Base(files) => (None, (base != entry).then_some(namespace), files),
             }
         }
         let paths = |files: &[NewFile]| files.iter().map(|file| file.path.clone()).collect();
-        let (mut of_base, mut of_entry): (Vec<String>, Vec<String>) =
-            (paths(&scaffold.files), paths(&others));
+        let mut of_base: Vec<String> = paths(&scaffold.files);
+let mut of_entry: Vec<String> = paths(&others);
         for file in &mut scaffold.files {
             file.path = format!("{base}/{}", file.path);
         }

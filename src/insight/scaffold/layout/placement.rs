@@ -236,7 +236,8 @@ if found.is_some() && let Some(text) = text {
         let Destination {
             name, namespace, ..
         } = &self.destination;
-        let (mut path, mut values) = (None, Vec::new());
+        let mut path = None;
+let mut values = Vec::new();
         for neighbour in &self.neighbours {
             let file = neighbour.app.as_ref()?.parameter_file.as_ref()?;
             let names = Names::new(&neighbour.name, name);

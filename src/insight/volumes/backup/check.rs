@@ -142,10 +142,8 @@ impl<'a> Backups<'a> {
         match self.inventory.freshness(Kind::Backup) {
             Freshness::Live(_) => {
                 let excluded = self.backups.iter().find_map(|backup| {
-                    let (name, pattern) = (
-                        backup.object.meta.name(),
-                        backup.filters.exclusion_of(namespace)?,
-                    );
+                    let name = backup.object.meta.name();
+let pattern = backup.filters.exclusion_of(namespace)?;
                     Some(format!("; {name} excludes it by `{pattern}`"))
                 });
                 Coverage::new(

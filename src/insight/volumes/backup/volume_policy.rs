@@ -140,6 +140,7 @@ fn is_in_range(range: &str, capacity: Quantity) -> Option<bool> {
         "" => Some(Quantity::ZERO),
         text => text.parse().ok(),
     };
-    let (low, high) = (parse(low)?, parse(high)?);
+    let low = parse(low)?;
+let high = parse(high)?;
     Some(low <= capacity && (high == Quantity::ZERO || capacity <= high))
 }

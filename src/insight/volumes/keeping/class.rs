@@ -38,7 +38,8 @@ pub(crate) fn deleting_classes(inventory: &Inventory) -> impl Iterator<Item = &S
 /// Names the operator, or its resource, that creates a class. A resource in a namespace cannot be the
 /// owner of a class, so most operators leave another mark.
 pub(crate) fn operator_of(class: &StorageClass) -> Option<String> {
-    let (meta, name) = (&class.meta, class.meta.name());
+    let meta = &class.meta;
+let name = class.meta.name();
     if let Some(owner) = meta.owners.first() {
         return Some(format!("{} {}", owner.kind, owner.name));
     }

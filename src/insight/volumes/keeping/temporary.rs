@@ -137,7 +137,8 @@ impl Name {
 
 impl Rule {
     fn describe(&self, pvc: &Claim) -> Option<String> {
-        let (name, purpose) = (pvc.meta.name(), self.purpose);
+        let name = pvc.meta.name();
+let purpose = self.purpose;
         match self.sign {
             Sign::Label { key, value } => {
                 let found: &str = pvc.meta.labels.get(key)?;

@@ -52,7 +52,8 @@ pub(super) fn migration_obstacle(world: &World, migration: &Value) -> Option<Str
         return Some("Cannot migrate VMI in finalized state.".into());
     }
     if let Some(blocker) = condition(&vmi, "LiveMigratable").filter(|condition| condition["status"] == "False") {
-        let (reason, message) = (text(blocker, "/reason"), text(blocker, "/message"));
+        let reason = text(blocker, "/reason");
+let message = text(blocker, "/message");
         return Some(format!(
             "Cannot migrate VMI, Reason: {reason}, Message: {message}"
         ));
@@ -83,7 +84,8 @@ fn restore_obstacle(world: &World, restore: &Value) -> Option<String> {
 pub(crate) fn intercept_eviction(world: &World, pod: &Value, dry: bool) -> Option<Response> {
     if !launcher::is_active(pod) { return None; }
 let vmi = launcher::vmi_of(world, pod)?;
-    let ((namespace, name), node) = (key(&vmi), &vmi["status"]["nodeName"]);
+    let (namespace, name) = key(&vmi);
+let node = &vmi["status"]["nodeName"];
     let deny = |cause: &str| {
         let webhook = "virt-launcher-eviction-interceptor.kubevirt.io";
         Some(denial(429, webhook, cause))

@@ -102,7 +102,8 @@ fn value(of: Type, part: &WireValue<'_>) -> Option<Value> {
 
 /// Decodes a message that JSON represents as a scalar.
 fn scalar(of: Type, raw: &[u8]) -> Option<Value> {
-    let (mut text, mut integers) = (None, [0_i64; 3]);
+    let mut text = None;
+let mut integers = [0_i64; 3];
     for (number, part) in parts(raw)? {
         match part {
             WireValue::Bytes(raw) => text = Some(std::str::from_utf8(raw).ok()?.to_owned()),

@@ -60,7 +60,8 @@ pub(crate) fn install(world: &World, at: Timestamp) {
         put(world, (**scc).clone(), at);
     }
     for pod in world.shared("Pod", |pod| pod["spec"]["serviceAccountName"].is_string()) {
-        let (namespace, account) = (text(&pod, "/metadata/namespace"), account(&pod));
+        let namespace = text(&pod, "/metadata/namespace");
+let account = account(&pod);
         if let Some(scc) = pod["metadata"]["annotations"][ANNOTATION]
             .as_str()
             .filter(|scc| *scc != FOR_EVERYONE)
@@ -164,7 +165,8 @@ fn role_name(scc: &str) -> String {
 
 /// Whether a binding gives the pod's ServiceAccount the ClusterRole of an SCC.
 fn is_granted(world: &World, pod: &Value, scc: &str) -> bool {
-    let (namespace, role) = (text(pod, "/metadata/namespace"), role_name(scc));
+    let namespace = text(pod, "/metadata/namespace");
+let role = role_name(scc);
     let is_account = |subject: &Value| {
         subject["name"] == account(pod) && ["", namespace].contains(&text(subject, "/namespace"))
     };

@@ -53,11 +53,9 @@ impl Provider<'_> {
     }
 
     fn check_pod(&mut self) {
-        let (path, context, (first, last)) = (
-            ".spec.securityContext",
-            &self.spec["securityContext"],
-            self.range,
-        );
+        let path = ".spec.securityContext";
+let context = &self.spec["securityContext"];
+let (first, last) = self.range;
         let supplemental =
             items(&context["supplementalGroups"]).map(|id| ("supplementalGroups", id, last));
         for (field, id, last) in
@@ -86,7 +84,8 @@ impl Provider<'_> {
     }
 
     fn check_container(&mut self, path: &str, container: &Value) {
-        let (context, of_pod) = (&container["securityContext"], &self.spec["securityContext"]);
+        let context = &container["securityContext"];
+let of_pod = &self.spec["securityContext"];
         let inherited = |field: &str| context.get(field).unwrap_or(&of_pod[field]);
         let (first, last) = self.range;
         match (

@@ -74,7 +74,8 @@ pub(super) fn create_volume(world: &World, claim: &Value, at: Timestamp) {
     let Some(pod) = &controller(world, claim) else {
         return;
     };
-    let (log, volume) = (Recorder { world, pod, at }, volume_name(claim));
+    let log = Recorder { world, pod, at };
+let volume = volume_name(claim);
     request_volume(&log, claim, Ok(&json!({"volume": {"volume_id": volume}})));
     let message = format!("{}: volume \"{volume}\" provisioned", operation(claim));
     log.klog(PROVISIONER, 'I', "controller.go:1449", &message);
@@ -85,7 +86,8 @@ pub(super) fn time_out(world: &World, claim: &Value, at: Timestamp) {
     let Some(pod) = &controller(world, claim) else {
         return;
     };
-    let (log, uid) = (Recorder { world, pod, at }, text(claim, "/metadata/uid"));
+    let log = Recorder { world, pod, at };
+let uid = text(claim, "/metadata/uid");
     let retry = format!("Retrying syncing claim \"{uid}\"");
     let earlier = world
         .log(NAMESPACE, log.name(), PROVISIONER, false)

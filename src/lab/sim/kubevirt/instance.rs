@@ -120,7 +120,8 @@ fn boot(world: &World, vmi: &Value, pod: &Value, at: Timestamp) {
             json!({"type": "LiveMigratable", "status": "False", "reason": reason, "message": message})
         }
     });
-    let (node, address) = (&pod["spec"]["nodeName"], &pod["status"]["podIP"]);
+    let node = &pod["spec"]["nodeName"];
+let address = &pod["status"]["podIP"];
     let os = match &vm["spec"]["template"]["metadata"]["labels"]["vm.kubevirt.io/os"] {
         Value::Null => json!({}),
         name => json!({"prettyName": name}),

@@ -62,7 +62,8 @@ fn evacuate(world: &World, at: Timestamp) {
     };
     for vmi in world.matching(VMI, is_due) {
         if in_flight(world, &vmi).is_none() {
-            let ((namespace, name), node) = (key(&vmi), &vmi["status"]["evacuationNodeName"]);
+            let (namespace, name) = key(&vmi);
+let node = &vmi["status"]["evacuationNodeName"];
             let mut migration = json!({"kind": MIGRATION, "metadata": {"namespace": namespace, "generateName": "kubevirt-evacuation-", "annotations": {EVACUATION: node}}, "spec": {"vmiName": name}});
             set_defaults(&mut migration);
             put(world, migration, at);
@@ -224,7 +225,8 @@ fn fail(
 
 /// Switches the guest to the target pod and completes the old pod.
 fn switch_over(world: &World, vmi: &Value, target: &Value, at: Timestamp) {
-    let (pods, node) = (launcher::pods_of(world, vmi), &target["spec"]["nodeName"]);
+    let pods = launcher::pods_of(world, vmi);
+let node = &target["spec"]["nodeName"];
     update(world, vmi, |stored| {
         let status = &mut stored["status"];
         status["migrationState"]["completed"] = json!(true);

@@ -72,7 +72,8 @@ fn run(world: &World, restore: &Value, at: Timestamp) -> Result<(Value, Value), 
     let target = world.find(VM, namespace, name);
     let content = content(world, restore, target.as_ref())?;
     let mut spec = content["spec"]["source"]["virtualMachine"]["spec"].clone();
-    let (mut restores, mut are_bound) = (Vec::new(), true);
+    let mut restores = Vec::new();
+let mut are_bound = true;
     for backup in items(&content["spec"]["volumeBackups"]) {
         let disk = text(backup, "/volumeName");
         let uid = text(restore, "/metadata/uid");

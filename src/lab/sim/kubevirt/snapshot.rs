@@ -65,13 +65,16 @@ fn source_of(world: &World, namespace: &str, volume: &Value) -> Option<(Value, V
 
 /// Creates the content and its VolumeSnapshots. Without the VM, it waits for the deadline.
 fn begin(world: &World, snapshot: &Value, at: Timestamp) {
-    let ((namespace, name), uid) = (key(snapshot), text(snapshot, "/metadata/uid"));
+    let (namespace, name) = key(snapshot);
+let uid = text(snapshot, "/metadata/uid");
     let Some(vm) = world.find(VM, namespace, text(snapshot, "/spec/source/name")) else {
         return;
     };
-    let (mut backups, mut copies) = (Vec::new(), Vec::new());
+    let mut backups = Vec::new();
+let mut copies = Vec::new();
     let (_, vm_name) = key(&vm);
-    let (mut included, mut excluded) = (Vec::new(), Vec::new());
+    let mut included = Vec::new();
+let mut excluded = Vec::new();
     // the TPM and EFI state is in a PVC that only its label ties to the VM
     let state = world
         .matching(CLAIM, |pvc| {

@@ -67,7 +67,8 @@ fn next_action<'a>(vm: &'a Value, vmi: Option<&Value>) -> Option<&'a str> {
 }
 
 fn stop_if_due(world: &World, vm: &Value, vmi: &Value, at: Timestamp) {
-    let (strategy, action) = (run_strategy(vm), next_action(vm, Some(vmi)));
+    let strategy = run_strategy(vm);
+let action = next_action(vm, Some(vmi));
     let is_due = strategy == "Halted"
         || action == Some("Stop")
         || (has_ended(vmi) && matches!(strategy, "Always" | "RerunOnFailure"));
@@ -135,7 +136,8 @@ fn count_start_failure(vm: &mut Value, vmi: &Value, at: Timestamp) {
     if phases.any(|transition| transition["phase"] == "Running") {
         return set_status(vm, "startFailure", Value::Null);
     }
-    let (before, uid) = (&vm["status"]["startFailure"], &vmi["metadata"]["uid"]);
+    let before = &vm["status"]["startFailure"];
+let uid = &vmi["metadata"]["uid"];
     if !has_ended(vmi) || before["lastFailedVMIUID"] == *uid {
         return;
     }

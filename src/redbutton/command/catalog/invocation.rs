@@ -134,7 +134,8 @@ impl<'w> Call<'w> {
             None => bare.or(self.tool.default).unwrap_or(Tier::Disrupt),
         };
         let mut matched = [self.name, &self.verb].join(" ").trim_end().to_owned();
-        let (mut has_read_only_flag, mut changes) = (false, false);
+        let mut has_read_only_flag = false;
+let mut changes = false;
         for flag in &self.flags {
             match self.tool.flag(self.name, &self.verb, flag) {
                 Some(Tier::Observe) => has_read_only_flag = true,
@@ -204,7 +205,8 @@ fn split_arguments<'w>(
     name: &str,
     arguments: &'w [Word],
 ) -> (Vec<&'w Word>, Vec<Flag<'w>>) {
-    let (mut positional, mut flags) = (Vec::<&Word>::new(), Vec::new());
+    let mut positional = Vec::<&Word>::new();
+let mut flags = Vec::new();
     let mut rest = arguments.iter();
     while let Some(word) = rest.next() {
         let text = word.text.as_str();

@@ -64,7 +64,8 @@ impl Lexer {
         while matches!(self.peek(0), Some(' ' | '\t')) {
             self.pos += 1;
         }
-        let (mut end, mut literal) = (String::new(), false);
+        let mut end = String::new();
+let mut literal = false;
         while let Some(c) = self.peek(0) {
             match c {
                 '\'' | '"' | '\\' => literal = true,

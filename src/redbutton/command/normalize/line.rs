@@ -280,7 +280,8 @@ fn path(word: &Word) -> Option<String> {
 }
 
 fn output(statement: &Statement) -> Option<Stdin> {
-    let (name, arguments) = (statement.name(), statement.words.get(1..)?);
+    let name = statement.name();
+let arguments = statement.words.get(1..)?;
     match (name, arguments) {
         ("cat", _) => return files(arguments),
         ("kubectl", [verb, directory]) | ("kustomize", [verb, directory])

@@ -144,8 +144,7 @@ pub(super) fn plan_of(
         let no_match = || Refusal::Unseen("such application".into());
         return Some(Err(unknown.pop().unwrap_or_else(no_match)));
     }
-    if let (Operation::App(AppOperation::Rollback(PREVIOUS_DEPLOYMENT)), [app]) =
-        (operation, apps.as_slice())
+    if let Operation::App(AppOperation::Rollback(PREVIOUS_DEPLOYMENT)) = operation && let [app] = apps.as_slice()
     {
         operation = Operation::App(AppOperation::Rollback(app.history.iter().rev().nth(1)?.id));
     }
@@ -217,7 +216,8 @@ fn parse(line: &[String]) -> Option<AppCommand<'_>> {
         return None;
     };
     let mut options = SyncOptions::APPLY;
-    let (mut policy, mut orphans) = (None, false);
+    let mut policy = None;
+let mut orphans = false;
     let mut command = AppCommand::default();
     let mut rest = rest.iter().copied();
     while let Some(word) = rest.next() {
@@ -282,7 +282,9 @@ fn parse(line: &[String]) -> Option<AppCommand<'_>> {
 fn resolve_resources(app: &App, typed: &[&str]) -> Option<Vec<AppResource>> {
     let find = |typed: &&str| {
         let mut parts = typed.splitn(3, ':');
-        let (group, kind, qualified_name) = (parts.next()?, parts.next()?, parts.next()?);
+        let group = parts.next()?;
+let kind = parts.next()?;
+let qualified_name = parts.next()?;
         let (namespace, name) = qualified_name
             .split_once('/')
             .unwrap_or(("", qualified_name));

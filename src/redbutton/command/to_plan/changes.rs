@@ -125,7 +125,7 @@ pub(super) fn of(command: &Command, call: &Call, inventory: &Inventory) -> Optio
             .last()
             .is_none_or(|name| name == "strategic"),
     };
-    if let (Some(fields), [_, words @ ..]) = (&fields, call.words.as_slice())
+    if let Some(fields) = &fields && let [_, words @ ..] = call.words.as_slice()
         && let Some(kind) = words.first()
     {
         if kind.contains(['$', '`']) { return None; }
@@ -305,7 +305,8 @@ impl ObjectEdit {
     }
 
     fn is_new(&self, inventory: &Inventory) -> bool {
-        let (object, mut apps) = (&self.object, inventory.apps.iter());
+        let object = &self.object;
+let mut apps = inventory.apps.iter();
         // Argo CD's API may list an Application under another key
         let is_app = &*object.kind == Kind::App.as_str()
             && apps.any(|app| app.meta.key.name == object.key.name);
@@ -336,7 +337,8 @@ impl ObjectEdit {
         inventory: &Inventory,
         is_current: bool,
     ) -> Vec<(Extent, Vec<String>)> {
-        let (object, fields) = (&self.object, &self.fields);
+        let object = &self.object;
+let fields = &self.fields;
         let scaled = self.scaled_set(inventory, is_current);
         let destroyed = self.operator_extents(inventory).into_iter();
         let destroyed = destroyed.map(|extent| (extent, Vec::new()));
@@ -421,7 +423,8 @@ impl ObjectEdit {
             }
             _ => return None,
         };
-        let (target, namespace) = (&spec["scaleTargetRef"], &self.object.key.namespace);
+        let target = &spec["scaleTargetRef"];
+let namespace = &self.object.key.namespace;
         let name = text(&target["name"]);
         let set = inventory
             .workloads(WorkloadKind::StatefulSet)
@@ -437,7 +440,8 @@ impl ObjectEdit {
 
     /// What it may lead to beyond its extents.
     pub(super) fn unknown(&self, inventory: &Inventory) -> Option<Unknown> {
-        let (object, name) = (&self.object, self.object.short());
+        let object = &self.object;
+let name = self.object.short();
         let is_argocd = matches!(&*object.kind, "Application" | APP_SET);
         let steers_argocd =
             matches!(self.fields, Fields::Patch(_)) && self.fields.may_set(ARGOCD_KEYS);

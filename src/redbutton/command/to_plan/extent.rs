@@ -85,7 +85,8 @@ pub(in crate::redbutton::command) fn reached_by(
     inventory: &Inventory,
     context: Context<'_>,
 ) -> Reached {
-    let (mut line, nothing) = (Reached::default(), Inventory::new());
+    let mut line = Reached::default();
+let nothing = Inventory::new();
     for command in commands(judgement, context) {
         if command.is_script {
             let reason = format!("what `{}` does is not read", command.tool);

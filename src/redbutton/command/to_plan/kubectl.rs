@@ -111,7 +111,9 @@ fn missing_drain_flags(
     node: &ObjectRef,
 ) -> Option<String> {
     let deletes_empty_dirs = typed.has(DELETE_EMPTYDIR_DATA) || typed.has("--delete-local-data");
-    let (mut daemon_set_pods, mut empty_dir_pods, mut unmanaged_pods) = (0, 0, 0);
+    let mut daemon_set_pods = 0;
+let mut empty_dir_pods = 0;
+let mut unmanaged_pods = 0;
     let pods = inventory.pods_on(&node.key.name);
     for pod in pods.filter(|pod| !pod.is_finished()) {
         let owner = pod.meta.controller();

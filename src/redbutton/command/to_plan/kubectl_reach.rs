@@ -182,7 +182,8 @@ fn of_any_name(arguments: &[&str]) -> Option<Vec<ObjectRef>> {
 /// An earlier command may have given the objects a finalizer or a policy that deletes more.
 fn of_changed_objects(own: &mut Reached, objects: &[ObjectRef]) {
     for object in objects {
-        let (namespace, name) = (&*object.key.namespace, object.key.name.to_string());
+        let namespace = &*object.key.namespace;
+let name = object.key.name.to_string();
         match Kind::parse(&object.kind) {
             _ if is_stateless(&object.kind) => {}
             Some(Kind::Claim | Kind::Namespace) => {}

@@ -32,7 +32,8 @@ pub(super) struct Manifest {
 impl Manifest {
     /// The object that it describes.
     pub(super) fn object(&self, scope: &Scope<'_>, inventory: &Inventory) -> Option<ObjectRef> {
-        let (meta, group) = (&self.value["metadata"], self.value["apiVersion"].as_str()?);
+        let meta = &self.value["metadata"];
+let group = self.value["apiVersion"].as_str()?;
         let kind = inventory.kind_in_group(&self.value["kind"].as_str()?.into(), group_of(group));
         let namespace = meta["namespace"].as_str().filter(|name| !name.is_empty());
         let scope = Scope {

@@ -118,7 +118,8 @@ impl ApiApp<'_> {
                     .into(),
             ));
         }
-        let (name, action) = (text(&user["username"]), permission(&operation.request()));
+        let name = text(&user["username"]);
+let action = permission(&operation.request());
         let subject = format!("{}/{}", self.place.project, snapshot.named);
         if self.is_denied(action, &subject).await? {
             return Err(DryRun::Refused(format!(

@@ -36,7 +36,8 @@ impl Rendered {
 
     fn names(&self) -> BTreeSet<String> {
         let name = |object: Value| {
-            let (kind, name) = (text(&object["kind"]), text(&object["metadata"]["name"]));
+            let kind = text(&object["kind"]);
+let name = text(&object["metadata"]["name"]);
             format!("{kind} {name}")
         };
         self.objects().map(name).collect()

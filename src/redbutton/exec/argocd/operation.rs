@@ -84,7 +84,8 @@ pub(in crate::redbutton::exec) async fn watch_operation(
         (Ok(counts), AppOperation::Rollback(_)) => {
             let deployed = app.operation.as_ref().map_or("", |op| &op.revision);
             let deployed = short_revision(deployed);
-            let (sync, health) = (app.sync.as_str(), app.true_health().as_str());
+            let sync = app.sync.as_str();
+let health = app.true_health().as_str();
             WaitResult::Reached(format!(
                 "the rollback succeeded{counts}. Now {name} is at {deployed}, {sync} and {health}"
             ))

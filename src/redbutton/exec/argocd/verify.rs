@@ -112,7 +112,8 @@ pub(in crate::redbutton::exec) async fn preflight(
         .buffered(MAX_CONCURRENT)
         .collect()
         .await;
-    let (mut result, mut impacts) = (Ok(()), Vec::new());
+    let mut result = Ok(());
+let mut impacts = Vec::new();
     for (nth, check) in checked.into_iter().enumerate() {
         let mut facts = Vec::new();
         match check {
@@ -182,7 +183,8 @@ async fn check<C: AppClient>(
     nth: usize,
     stage: CheckStage,
 ) -> Result<Verified, Objection> {
-    let (target, shown) = (&plan.targets[nth], &plan.apps.shown[nth]);
+    let target = &plan.targets[nth];
+let shown = &plan.apps.shown[nth];
     let preview = preview(plan, nth);
     let mut object = client.read_app().await.into_result()?;
     target.check_identity(&object)?;

@@ -103,7 +103,8 @@ impl Session<'_> {
         };
         operation.check_response(&app.send(&call).await?)?;
 
-        let (target, via) = (app.target(), AppVia::Kubernetes);
+        let target = app.target();
+let via = AppVia::Kubernetes;
         let client = self.writer.app_client(target);
         match operation.completion() {
             AppCompletion::Accepted(setting) => {

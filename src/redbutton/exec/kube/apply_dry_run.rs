@@ -106,10 +106,8 @@ impl KubeWriter {
             method,
             is_strict,
         } = change;
-        let (is_secret, own_namespace) = (
-            kind.plural_group() == "secrets",
-            url_encode(namespace(after)),
-        );
+        let is_secret = kind.plural_group() == "secrets";
+let own_namespace = url_encode(namespace(after));
         let query = format!(
             "?fieldManager=argocd-controller&fieldValidation={}",
             if *is_strict { "Strict" } else { "Ignore" }

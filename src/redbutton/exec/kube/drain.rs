@@ -340,7 +340,9 @@ mod tests {
     #[test]
     fn progress_lists_remaining_pods_with_their_reasons() {
         let pod_target = |name: &str| Target::new(ObjectRef::new("Pod", "vms", name), name, "1");
-        let (a, b, c) = (pod_target("a"), pod_target("b"), pod_target("c"));
+        let a = pod_target("a");
+let b = pod_target("b");
+let c = pod_target("c");
         let reason = "1 node(s) were unschedulable, 2 Insufficient cpu".to_owned();
         let stages = [
             (&a, EvictionState::Done),

@@ -92,7 +92,8 @@ pub(in crate::redbutton) struct Followed<'a> {
 
 impl Followed<'_> {
     pub(in crate::redbutton) async fn read(&self) -> Sighting {
-        let (writer, target) = (self.session.writer, self.target);
+        let writer = self.session.writer;
+let target = self.target;
         let name = target.object.short();
         match writer.read_at(&target.object, self.path.clone()).await {
             Response::Ok(json) if json["metadata"]["uid"] != target.uid => Sighting::Gone(format!(
@@ -169,7 +170,8 @@ impl Followed<'_> {
 
     /// Waits until it is deleted.
     pub(in crate::redbutton) async fn until_gone(&self) -> Result<String, WaitResult> {
-        let (writer, target) = (self.session.writer, self.target);
+        let writer = self.session.writer;
+let target = self.target;
         let wait = self.wait(DELETION_TIMEOUT);
         let read = || async {
             let live = match self.read().await {

@@ -45,7 +45,8 @@ pub(in crate::redbutton) async fn wait_for_replacement(
         let count = |path: &str| found.pointer(path).and_then(serde_json::Value::as_i64);
         let wanted = count("/spec/replicas").or_else(|| count("/status/desiredNumberScheduled"));
         let ready = count("/status/readyReplicas").or_else(|| count("/status/numberReady"));
-        let (wanted, ready) = (wanted.unwrap_or(0), ready.unwrap_or(0));
+        let wanted = wanted.unwrap_or(0);
+let ready = ready.unwrap_or(0);
         if wanted == 0 {
             return Progress::Done(String::new());
         }

@@ -77,7 +77,8 @@ impl AppliedChange {
         let Some(app) = &self.self_heal_app else {
             return Ok(done);
         };
-        let (writer, name) = (session.writer, &app.key.name);
+        let writer = session.writer;
+let name = &app.key.name;
         let revert = || async {
             let object = writer.read(&self.object).await.into_result().ok();
             match object.and_then(|object| self.reverted(&object)) {

@@ -32,7 +32,8 @@ impl Session<'_> {
         rollback: &Rollback,
         workload: &Value,
     ) -> Result<RestoredFields, DryRun> {
-        let (source, number) = (&rollback.source, rollback.undo.number);
+        let source = &rollback.source;
+let number = rollback.undo.number;
         let refused = |reason: &str| DryRun::Refused(format!("revision {number}: {reason}"));
         let revision = self.writer.read(&source.object).await.into_result()?;
         if let Err(DryRun::Refused(reason)) = source.check_identity(&revision) {

@@ -91,7 +91,8 @@ impl KubeWriter {
         write: &KubeWrite,
         session: &Session<'_>,
     ) -> Result<KubeCall, DryRun> {
-        let (target, path) = (&write.target, write.path.clone());
+        let target = &write.target;
+let path = write.path.clone();
         let found = if write.creates() {
             let found = self.read(&target.object).await.into_result()?;
             target.check_identity(&found)?;
@@ -139,7 +140,8 @@ impl KubeWriter {
         };
         let rollback = write.rollback();
         let self_heal_app = rollback.and_then(Rollback::self_heal_app);
-        let (started, is_reverted) = (Instant::now(), AtomicBool::new(false));
+        let started = Instant::now();
+let is_reverted = AtomicBool::new(false);
         let read = || async {
             let found = session.get(&path).await?;
             let is_same = |object: &Value| object["metadata"]["uid"] == written["metadata"]["uid"];

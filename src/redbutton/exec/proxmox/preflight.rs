@@ -110,7 +110,8 @@ impl PveWriter {
         let Some(task) = self.locking_task(plan, target).await else {
             return;
         };
-        let (guest, kind) = (&target.title, task.kind);
+        let guest = &target.title;
+let kind = task.kind;
         let blocked = format!(
             "a running {kind} holds the lock of {guest}: this fails unless that ends first"
         );

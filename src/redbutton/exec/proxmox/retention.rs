@@ -48,7 +48,8 @@ impl PveWriter {
             let Call::GuestBackup(task) = &step.call else {
                 continue;
             };
-            let (storage, guest) = (task.storage.clone(), step.target.title.clone());
+            let storage = task.storage.clone();
+let guest = step.target.title.clone();
             let at_limit = |kept: usize| {
                 let kept = counted(kept, "backup");
                 format!("{guest} has reached the retention of {storage}, which keeps {kept}")
@@ -98,7 +99,8 @@ impl PveWriter {
         // `/storage/NAME` would need Datastore.Allocate
         let all = self.client.get("/storage").await.ok()?;
         let config = all.as_array()?.iter().find(|entry| entry["storage"] == storage)?;
-        let (node, id) = (node_of(target), &*target.object.key.name);
+        let node = node_of(target);
+let id = &*target.object.key.name;
         let kept = match kept_by(config) {
             Some(kept) => kept,
             None => {

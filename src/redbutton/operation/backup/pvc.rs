@@ -154,7 +154,9 @@ pub(in crate::redbutton::operation) fn snapshot_progress(snapshot: &Value) -> Pr
 
 fn velero(inputs: &Inputs<'_>, pvc: &Claim) -> Result<Step, NoWay> {
     let backup = file_backup(inputs.inventory, pvc, is_namespace_deleted(inputs, pvc))?;
-    let (key, pod, location) = (&pvc.meta.key, &backup.pod, &backup.location.meta);
+    let key = &pvc.meta.key;
+let pod = &backup.pod;
+let location = &backup.location.meta;
     // The PVCs of one namespace share the request for all of it.
     let (stem, holds) = match &backup.whole_namespace {
         Some(reason) => (

@@ -112,7 +112,8 @@ fn step(inputs: &Inputs<'_>, object: &ObjectRef) -> Result<Step, String> {
 }
 
 fn impact(inputs: &Inputs<'_>, pv: &Volume) -> (Vec<ImpactLine>, DataAtRisk) {
-    let (name, size) = (pv.meta.name(), pv.capacity.bytes());
+    let name = pv.meta.name();
+let size = pv.capacity.bytes();
     let pvc = pv.claim.as_ref();
     let pvc = pvc.map_or_else(|| format!("PV {name}"), |(key, _)| format!("PVC {key}"));
     let history = describe_release(pv, Some(inputs.now));

@@ -89,10 +89,8 @@ pub(super) fn impact_on_present(inventory: &Inventory) -> Vec<ImpactLine> {
         let names: Vec<String> = pvcs.map(|(_, pvc)| pvc.meta.key.to_string()).collect();
         let sizes = bound.to_keep.iter().map(|(pv, _)| pv.capacity);
         let size = sizes.fold(Quantity::default(), |sum, size| sum + size);
-        let (count, names) = (
-            counted(names.len(), "PVC"),
-            join_truncated(&names, MAX_NAMES),
-        );
+        let count = counted(names.len(), "PVC");
+let names = join_truncated(&names, MAX_NAMES);
         let text = format!(
             "the data of {count} ({}) will outlive their deletion: {names}",
             size.bytes()

@@ -67,7 +67,9 @@ fn step(inputs: &Inputs<'_>) -> Result<Step, String> {
         ));
     }
     let has_guard = Guard::of(inventory).exists();
-    let (mut volumes, mut pvcs, mut staying) = (Vec::new(), Vec::new(), Vec::new());
+    let mut volumes = Vec::new();
+let mut pvcs = Vec::new();
+let mut staying = Vec::new();
     for pv in inventory.volumes.iter() {
         let Some(policy) = earlier_policy(pv) else {
             continue;
@@ -168,7 +170,8 @@ impl KeptVolume {
         let path = volume_path(&self.pv.object.key.name);
         let Key { namespace, name } = &self.pvc;
         let pvc_path = format!("/api/v1/namespaces/{namespace}/persistentvolumeclaims/{name}");
-        let (pv, pvc) = (session.get(&path).await?, session.get(&pvc_path).await?);
+        let pv = session.get(&path).await?;
+let pvc = session.get(&pvc_path).await?;
         let Some((pv, pvc)) = pv.zip(pvc) else {
             return Ok(false);
         };

@@ -57,7 +57,8 @@ fn step(inputs: &Inputs<'_>, object: &ObjectRef) -> Result<Step, String> {
         shell_word(&object.key.namespace)
     );
     let generates = has_generator(&found);
-    let (refresh, impact) = (Refresh { value, generates }, impact(&found, generates));
+    let refresh = Refresh { value, generates };
+let impact = impact(&found, generates);
     trigger::step(inputs, &found, refresh, (FORCE_SYNC, command), impact)
 }
 

@@ -64,7 +64,8 @@ fn approval(inputs: &Inputs<'_>, object: &ObjectRef) -> Result<Step, String> {
     if let Some(phase @ ("Complete" | "Failed")) = plan.text("status.phase") {
         return Err(format!("it has ended: its phase is {phase}"));
     }
-    let (meta, key) = (&plan.meta, &object.key);
+    let meta = &plan.meta;
+let key = &object.key;
     let target = Target::new(object.clone(), &*meta.uid, &*meta.resource_version);
     let command = format!(
         r#"{} patch installplan {} -n {} --type merge -p '{{"spec":{{"approved":true}}}}'"#,

@@ -123,7 +123,9 @@ impl KubeOperation for JobOperation {
     }
 
     fn command(&self, words: &CommandWords<'_>) -> String {
-        let (tool, name, place) = (words.tool, &words.name, &words.place);
+        let tool = words.tool;
+let name = &words.name;
+let place = &words.place;
         match self {
             Self::Delete => words.verb("delete"),
             Self::Trigger => {

@@ -104,7 +104,8 @@ impl KubeOperation for NodeOperation {
     }
 
     fn command(&self, words: &CommandWords<'_>) -> String {
-        let (tool, name) = (words.node_tool, &words.name);
+        let tool = words.node_tool;
+let name = &words.name;
         match self {
             Self::Cordon => format!("{tool} cordon {name}"),
             Self::Uncordon => format!("{tool} uncordon {name}"),

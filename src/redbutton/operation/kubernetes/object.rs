@@ -186,7 +186,8 @@ async fn deletion(
     path: &str,
     is_alone: bool,
 ) -> Result<KubeCall, DryRun> {
-    let (planned, target) = (object.planned, object.target());
+    let planned = object.planned;
+let target = object.target();
     let is_static = planned.resource.as_ref().is_some_and(|resource| resource.is_static);
     let mut call = if is_static {
         request::delete(target)

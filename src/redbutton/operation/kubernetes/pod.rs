@@ -121,7 +121,8 @@ impl KubeOperation for PodOperation {
 
     fn run<'a>(&'a self, pod: ObjectSession<'a>) -> BoxFuture<'a, Result<String, WaitResult>> {
         Box::pin(async move {
-            let (client, target) = (pod.client(), pod.target());
+            let client = pod.client();
+let target = pod.target();
             let controller = controller_of(client, target).await;
             let guest = VmGuest::of(client, target).await;
             let state = match pod.session.exchange(&self.request(target)).await {
@@ -147,7 +148,9 @@ impl KubeOperation for PodOperation {
 
 /// kubectl has no command that evicts a single pod.
 fn eviction_command(words: &CommandWords<'_>) -> String {
-    let (tool, name, key) = (words.tool, &words.name, &words.object.key);
+    let tool = words.tool;
+let name = &words.name;
+let key = &words.object.key;
     let metadata = json!({"name": &*key.name});
     let body = json!({"apiVersion": "policy/v1", "kind": "Eviction", "metadata": metadata});
     format!(

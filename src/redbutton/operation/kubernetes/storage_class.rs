@@ -112,7 +112,8 @@ fn step(inputs: &Inputs<'_>, object: &ObjectRef) -> Result<Step, String> {
 
 /// Returns the class to create in place of a live one.
 fn successor(live: &Value) -> Value {
-    let (mut class, old) = (live.clone(), &live["metadata"]);
+    let mut class = live.clone();
+let old = &live["metadata"];
     let mut annotations = old["annotations"].as_object().cloned().unwrap_or_default();
     match without_forcing(text(&old["annotations"][SYNC_OPTIONS])) {
         Some(rest) if rest.is_empty() => drop(annotations.shift_remove(SYNC_OPTIONS)),

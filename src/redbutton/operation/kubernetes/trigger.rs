@@ -70,7 +70,8 @@ pub(super) fn step(
     if let Some(reason) = trigger.obstacle(&object.body) {
         return Err(reason);
     }
-    let (meta, kind) = (&object.meta, inputs.inventory.api_kind(&object.kind));
+    let meta = &object.meta;
+let kind = inputs.inventory.api_kind(&object.kind);
     let kind = kind.ok_or_else(|| format!("the server has no kind {}", object.kind))?;
     let target = Target::new(object.reference(), &*meta.uid, &*meta.resource_version);
     let run = Run {

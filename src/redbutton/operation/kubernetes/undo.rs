@@ -162,7 +162,8 @@ fn call(
     workload: &Workload,
     revision: &Revision<'_>,
 ) -> Call {
-    let (key, meta) = (&workload.meta.key, revision.meta);
+    let key = &workload.meta.key;
+let meta = revision.meta;
     let source = Target::new(
         revision.kind.at(&meta.key),
         &*meta.uid,
@@ -203,7 +204,8 @@ fn impact(
     revision: &Revision<'_>,
 ) -> Vec<ImpactLine> {
     use ImpactLevel::{Caution, Git, Plain};
-    let (name, number) = (workload.meta.name(), revision.number);
+    let name = workload.meta.name();
+let number = revision.number;
     let text =
         format!("the rollout of {name} returns from revision {current} to revision {number}");
     let mut lines = vec![ImpactLine::new(Plain, text)];
@@ -219,7 +221,8 @@ fn impact(
         );
     }
     if let Some(owner) = workload.meta.controller() {
-        let (kind, owner) = (&owner.kind, &owner.name);
+        let kind = &owner.kind;
+let owner = &owner.name;
         let text = format!("{kind} {owner} controls {name}, and may revert this");
         lines.push(ImpactLine::new(Caution, text));
     }

@@ -79,7 +79,9 @@ fn free(storage: &PveStorage) -> Option<u64> {
 }
 
 fn vzdump(guest: &Guest, target: Target, storage: &PveStorage) -> Step {
-    let (id, title, name) = (guest.id, guest.title(), &*storage.name);
+    let id = guest.id;
+let title = guest.title();
+let name = &*storage.name;
     let mut options = vec![
         ("storage", name.to_owned()),
         ("mode", "snapshot".to_owned()),
@@ -126,7 +128,8 @@ fn vzdump(guest: &Guest, target: Target, storage: &PveStorage) -> Step {
 }
 
 fn impact(guest: &Guest, storage: &PveStorage) -> Vec<ImpactLine> {
-    let (title, name) = (guest.title(), &storage.name);
+    let title = guest.title();
+let name = &storage.name;
     let plain = |text: String| ImpactLine::new(ImpactLevel::Plain, text);
     let caution = |text: String| ImpactLine::new(ImpactLevel::Caution, text);
     let mut lines = vec![

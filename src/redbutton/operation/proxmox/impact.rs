@@ -51,13 +51,14 @@ pub(super) fn add_impact(
 
     now: Time,
 ) {
-    let (guest, operation) = (change.guest, change.operation);
+    let guest = change.guest;
+let operation = change.operation;
     let is_rollback = matches!(operation, GuestOperation::Rollback(_));
     plan.impact.push(direct_effect(change, now));
     if is_rollback {
         plan.impact.extend(power_after_rollback(change));
         let taken = change.snapshot.and_then(|snapshot| snapshot.at);
-        if let (GuestBackup::Usable(at), Some(taken)) = (guest.backup_status(), taken) {
+        if let GuestBackup::Usable(at) = guest.backup_status() && let Some(taken) = taken {
             plan.undo = Some(match at > taken {
                 true => format!(
                     "restore its backup from {} ago. Anything newer stays lost",
@@ -93,7 +94,8 @@ pub(super) fn add_impact(
 
 /// Returns the effect of the action on the guest itself.
 fn direct_effect(change: &GuestChange<'_>, now: Time) -> ImpactLine {
-    let (guest, state) = (change.guest.title(), change.guest.state());
+    let guest = change.guest.title();
+let state = change.guest.state();
     let snapshot = change.snapshot_name();
     let taken = change.snapshot.and_then(|snapshot| snapshot.at);
     let age = elapsed(taken.unwrap_or(now), now);

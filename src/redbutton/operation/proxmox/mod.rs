@@ -214,7 +214,8 @@ impl GuestOperation {
             GuestKind::Lxc => "pct",
             GuestKind::Qemu => "qm",
         };
-        let (id, snapshot) = (guest.id, shell_word(change.snapshot_name()));
+        let id = guest.id;
+let snapshot = shell_word(change.snapshot_name());
         let arguments = match self {
             Self::Start => format!("start {id}"),
             Self::Resume => format!("resume {id}"),

@@ -47,7 +47,7 @@ pub(crate) fn plan(
     options: GuestOptions<'_>,
     now: Time,
 ) -> Result<OperationPlan, Refusal> {
-    if let (Operation::Guest(GuestOperation::Destroy), Some(first)) = (operation, objects.first()) {
+    if let Operation::Guest(GuestOperation::Destroy) = operation && let Some(first) = objects.first() {
         let instead = match profile.git.guest_removal.as_str() {
             "" => "remove it with the tool that manages it, or on its host",
             instead => instead,
@@ -64,7 +64,8 @@ pub(crate) fn plan(
     };
     let mut plan = OperationPlan::new(operation, inventory.identity.context.to_string());
     let mut impacts = Vec::with_capacity(objects.len());
-    let (mut shutting_down, mut archives) = (Vec::new(), Vec::new());
+    let mut shutting_down = Vec::new();
+let mut archives = Vec::new();
     for object in objects {
         let state = inventory.proxmox.get(&object.key.namespace);
         let Some((state, guest)) = state.zip(inventory.guest(object)) else {

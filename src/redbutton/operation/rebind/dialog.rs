@@ -27,8 +27,12 @@ use crate::{
 };
 
 pub(super) fn impact(inputs: &Inputs<'_>, rebind: &Rebind, is_alone: bool) -> Vec<ImpactLine> {
-    let (to, volume, pv) = (&rebind.to, &rebind.volume, rebind.pv());
-    let (inventory, key, now) = (inputs.inventory, &to.pvc, Some(inputs.now));
+    let to = &rebind.to;
+let volume = &rebind.volume;
+let pv = rebind.pv();
+    let inventory = inputs.inventory;
+let key = &to.pvc;
+let now = Some(inputs.now);
     let headline = |name: &str| {
         let source = format!(
             "{name} ({}, {})",
@@ -225,7 +229,9 @@ pub(super) fn command(all: &[Rebind]) -> String {
 }
 
 fn by_hand(inputs: &Inputs<'_>, rebind: &Rebind) -> String {
-    let (tool, to, key) = (inputs.tool(), &rebind.to, &rebind.to.pvc);
+    let tool = inputs.tool();
+let to = &rebind.to;
+let key = &rebind.to.pvc;
     if rebind.lets_pv_go() {
         return "set Retain on the PV, save its manifest, and create it again once it is gone"
             .into();

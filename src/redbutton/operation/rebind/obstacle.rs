@@ -150,7 +150,8 @@ impl Mismatch {
 let pvc = to.present.as_ref()?;
         let is_block = |mode: &str| mode == "Block";
         let (problem, field, value): (_, &[&str], _) = if pvc.requested > volume.capacity {
-            let (wanted, size) = (pvc.requested.bytes(), volume.capacity.bytes());
+            let wanted = pvc.requested.bytes();
+let size = volume.capacity.bytes();
             let problem = format!("requests {wanted} of a volume that has {size}");
             (
                 problem,
@@ -181,7 +182,9 @@ let pvc = to.present.as_ref()?;
     }
 
     pub(super) fn steps(&self, inventory: &Inventory, pvc: &Claim) -> Obstacle {
-        let (key, field, value) = (&pvc.meta.key, self.field.join("."), &self.value);
+        let key = &pvc.meta.key;
+let field = self.field.join(".");
+let value = &self.value;
         let last = match field.ends_with("storage") {
             true => format!(
                 " 4. Set it to {} again, which expands the volume if its class allows that.",

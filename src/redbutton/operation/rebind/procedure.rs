@@ -259,7 +259,8 @@ async fn execute(
         }
         states.push(live.bind(session, trail).await?);
     }
-    let (mut corrections, mut resumptions) = (BTreeSet::new(), BTreeSet::new());
+    let mut corrections = BTreeSet::new();
+let mut resumptions = BTreeSet::new();
     for rebind in rebinds {
         let (correct, resume) = rebind.to.finish_hold(session, trail).await?;
         corrections.extend(correct);
@@ -277,7 +278,8 @@ impl Live<'_> {
 
     /// Creates the namespace, keeps the present volume, and tells CDI to create no PVC.
     async fn prepare(&self, session: &Session<'_>, trail: &mut Trail) -> Result<(), Halt> {
-        let (to, key) = (&self.rebind.to, &self.rebind.to.pvc);
+        let to = &self.rebind.to;
+let key = &self.rebind.to.pvc;
         if self.namespace == NamespaceState::Missing {
             let create = async {
                 or_done(
@@ -304,7 +306,8 @@ impl Live<'_> {
     }
 
     async fn reserve(&self, session: &Session<'_>, trail: &mut Trail) -> Result<(), Halt> {
-        let (key, pv) = (&self.rebind.to.pvc, self.rebind.pv());
+        let key = &self.rebind.to.pvc;
+let pv = self.rebind.pv();
         // A PVC that has lost its PV binds again only by its UID.
         let waiting = self
             .pvc
@@ -338,7 +341,8 @@ impl Live<'_> {
 
     /// Creates the PVC, and waits until it has the volume.
     async fn bind(&self, session: &Session<'_>, trail: &mut Trail) -> Result<String, Halt> {
-        let (rebind, title) = (self.rebind, format!("PVC {}", self.rebind.to.pvc));
+        let rebind = self.rebind;
+let title = format!("PVC {}", self.rebind.to.pvc);
         if self.replaced.is_some_and(|replaced| replaced.pvc.volume == rebind.pv())
             && rebind.to.has_data_volume
             && rebind.saved.is_none()
@@ -435,7 +439,8 @@ impl Rebind {
 
     /// Reads the objects, and refuses them if the rebind would do more than was shown.
     async fn read(&self, session: &Session<'_>) -> Result<Live<'_>, Halt> {
-        let (to, key) = (&self.to, &self.to.pvc);
+        let to = &self.to;
+let key = &self.to.pvc;
         let pv = self.read_pv(session).await?;
         // A PVC that is newer than the list of PVCs only seems to be gone.
         if self.awaits_release
@@ -462,7 +467,8 @@ impl Rebind {
             NamespaceState::Exists => session.get(&self.pvc_path()).await?,
             _ => None,
         };
-        let (mut replaced, mut displaced) = (None, None);
+        let mut replaced = None;
+let mut displaced = None;
         let is_in_the_way =
             |pvc: &&Value| decode_pvc(pvc).is_none_or(|pvc| !to.can_bind(&pvc, self.pv()));
         if let Some(pvc) = pvc.as_ref().filter(is_in_the_way) {
@@ -546,7 +552,8 @@ impl Rebind {
             Ok(None) => "does not exist".into(),
             Err(_) => "could not be read".into(),
         };
-        let (pv_path, pvc_path) = (self.pv_path(), self.pvc_path());
+        let pv_path = self.pv_path();
+let pvc_path = self.pvc_path();
         let (pv, pvc) = tokio::join!(session.get(&pv_path), session.get(&pvc_path));
         format!("the PV {}, and the PVC {}", describe(pv), describe(pvc))
     }
@@ -568,7 +575,8 @@ impl Rebind {
         let Some(pvc) = session.get(&self.pvc_path()).await? else {
             return Ok(Progress::Failed("was deleted by someone else".into()));
         };
-        let (pv, volume) = (self.pv(), volume_name(&pvc));
+        let pv = self.pv();
+let volume = volume_name(&pvc);
         Ok(match phase(&pvc) {
             _ if !["", pv].contains(&volume) => {
                 Progress::Failed(format!("has got PV {volume} instead"))

@@ -112,10 +112,8 @@ pub(super) async fn remove(
 ) -> Result<(), Halt> {
     for occupant in occupants {
         let meta = &occupant.pvc.meta;
-        let (state, path) = (
-            format!("PVC {} was deleted", meta.key),
-            path(Kind::Claim, &meta.key),
-        );
+        let state = format!("PVC {} was deleted", meta.key);
+let path = path(Kind::Claim, &meta.key);
         trail.step(state, delete(session, &path, &meta.uid)).await?;
     }
     for occupant in occupants {

@@ -82,7 +82,8 @@ impl Subject {
 
     fn threat(&self, app: &App) -> Option<Threat> {
         let resource = self.listed_in(app)?;
-        let (object, options) = (self.object.clone(), self.options());
+        let object = self.object.clone();
+let options = self.options();
         let flags = SyncFlags {
             prune: is_syncing(app) || app.auto_sync.is_some_and(|auto| auto.prune),
             ..SyncFlags::default()

@@ -29,7 +29,8 @@ impl Tracking {
     pub(in crate::redbutton::operation) fn of(inventory: &Inventory) -> Self {
         let mut tracking = Self::default();
         for app in inventory.apps.iter() {
-            let (namespace, name) = (app.namespace_there(), app.meta.name());
+            let namespace = app.namespace_there();
+let name = app.meta.name();
             let home = match app.home.as_str() {
                 "" => namespace,
                 home => home,

@@ -45,7 +45,8 @@ pub(super) struct ShownCopy {
 impl ShownCopy {
     pub(super) fn of(copy: &Custom) -> Self {
         let plural = format!("{}s", copy.kind.to_lowercase());
-        let (version, name) = (&copy.api_version, copy.meta.name());
+        let version = &copy.api_version;
+let name = copy.meta.name();
         let path = match copy.meta.namespace().as_str() {
             "" => format!("/apis/{version}/{plural}/{name}"),
             namespace => format!("/apis/{version}/namespaces/{namespace}/{plural}/{name}"),

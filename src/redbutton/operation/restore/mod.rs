@@ -200,14 +200,16 @@ impl Request<'_> {
 
     /// The line with the copy's age and expiry, and whether it was ever restored.
     fn copy_line(&self) -> ImpactLine {
-        let (pvc, now) = (self.pvc.as_ref(), self.inputs.now);
+        let pvc = self.pvc.as_ref();
+let now = self.inputs.now;
         let text = describe_copy(self.inventory(), self.copy, pvc, now);
         ImpactLine::new(ImpactLevel::Caution, format!("{} was {text}", self.title()))
     }
 
     /// Says of which volume the copy is, if the PVC has had several.
     fn source_line(&self) -> Option<ImpactLine> {
-        let (pvc, now) = (self.pvc.as_ref()?, self.inputs.now);
+        let pvc = self.pvc.as_ref()?;
+let now = self.inputs.now;
         let history = VolumeHistory::of(self.inventory(), pvc, now);
         let is_of_deleted =
             |copy: &&Custom| matches!(history.source_of(self.copies, copy), CopiedFrom::Deleted);
@@ -263,7 +265,8 @@ impl Request<'_> {
     /// Whether a copy can be made under the name of a PVC: that is gone, and neither CDI nor Argo CD would
     /// create it meanwhile.
     fn is_name_free(&self, pvc: &Key) -> Result<bool, String> {
-        let (inventory, reference) = (self.inventory(), Kind::Claim.at(pvc));
+        let inventory = self.inventory();
+let reference = Kind::Claim.at(pvc);
         let apps = inventory.apps.iter().filter(|app| app.auto_sync.is_some());
         let mut synced = apps.flat_map(|app| &app.resources);
         Ok(!self.pvc_exists(pvc)?
@@ -276,7 +279,8 @@ impl Request<'_> {
         let kept = released_volumes(self.inventory()).into_iter();
         let kept = kept.filter(|pv| former_pvc(pv) == Some(pvc));
         kept.map(|pv| {
-            let (name, history) = (pv.meta.name(), describe_release(pv, Some(self.inputs.now)));
+            let name = pv.meta.name();
+let history = describe_release(pv, Some(self.inputs.now));
             let (level, advice) = match is_displaced(pv) {
                 true => (ImpactLevel::Plain, "stays as it is"),
                 false => (

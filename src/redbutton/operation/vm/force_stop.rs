@@ -60,7 +60,8 @@ fn ways(inputs: &Inputs<'_>, object: &ObjectRef) -> Ways {
 }
 
 fn step(inputs: &Inputs<'_>, object: &ObjectRef) -> Result<Step, String> {
-    let (inventory, key) = (inputs.inventory, &object.key);
+    let inventory = inputs.inventory;
+let key = &object.key;
     let vm = selected_vm(inventory, object)?;
     let vmi = vmi_at(inventory, key)?.filter(|vmi| !vmi.has_ended());
     let vmi = vmi.ok_or("it is not running")?;
@@ -102,7 +103,8 @@ fn impact(inputs: &Inputs<'_>, vm: &Vm) -> Vec<ImpactLine> {
     lines.push(ImpactLine::new(ImpactLevel::Caution, text));
     let apps = inputs.inventory.apps_managing(Kind::Vm.as_str(), &vm.meta);
     if let Some(app) = apps.first() {
-        let (object, drift) = (Kind::Vm.at(&vm.meta.key), DEFINITION.spec.drift);
+        let object = Kind::Vm.at(&vm.meta.key);
+let drift = DEFINITION.spec.drift;
         lines.extend(of_drift(
             inputs.profile,
             app,
@@ -182,7 +184,8 @@ impl Procedure for ForceStop {
     fn run<'a>(&'a self, session: &'a Session<'a>) -> BoxFuture<'a, Result<String, WaitResult>> {
         Box::pin(async move {
             self.check_preconditions(session).await.map_err(not_sent)?;
-            let (title, read) = (&self.vm.target.title, || self.progress(session));
+            let title = &self.vm.target.title;
+let read = || self.progress(session);
             match self.stop(session).await {
                 Ok(()) => session.wait_for(title, TIMEOUT, read).await,
                 Err(RequestError::Lost(err)) => {

@@ -160,7 +160,8 @@ impl VmOperation {
     async fn request(self, vm: ObjectSession<'_>) -> Result<(Option<KubeCall>, KubeCall), DryRun> {
         const VM: &str = "virtualmachines";
         const VMI: &str = "virtualmachineinstances";
-        let (target, found) = (vm.target(), vm.unchanged().await?);
+        let target = vm.target();
+let found = vm.unchanged().await?;
         let call = match self {
             Self::Start => subresource(target, VM, "start"),
             Self::Stop => match halt::calls(target, &found) {
@@ -225,7 +226,8 @@ impl KubeOperation for VmOperation {
     }
 
     fn command(&self, words: &CommandWords<'_>) -> String {
-        let (kind, place) = (&words.kind, &words.place);
+        let kind = &words.kind;
+let place = &words.place;
         match self {
             Self::Start => format!("virtctl start {place}"),
             Self::Stop => format!("virtctl stop {place}"),
@@ -334,7 +336,8 @@ async fn send_after_withdrawal(
 /// Follows the migration in a response. The result says where the guest is now.
 async fn wait_for_migration(vm: ObjectSession<'_>, response: &Value) -> Result<String, WaitResult> {
     let migration = request::created_object(Kind::Migration, response);
-    let (client, followed) = (vm.client(), vm.follow_created(&migration));
+    let client = vm.client();
+let followed = vm.follow_created(&migration);
     let vmi = &vm.target().object.key;
     let read = || async {
         match followed.read().await {

@@ -66,7 +66,8 @@ fn ways(inputs: &Inputs<'_>, object: &ObjectRef) -> Ways {
 
 /// Offers the snapshots of a VM, newest first.
 fn from_vm(inputs: &Inputs<'_>, object: &ObjectRef) -> Result<Ways, String> {
-    let (inventory, key) = (inputs.inventory, &object.key);
+    let inventory = inputs.inventory;
+let key = &object.key;
     let vm = selected_vm(inventory, object)?;
     let mut snapshots = match inventory.list_of(VM_SNAPSHOT, &key.namespace) {
         Lookup::Found(all) => all,
@@ -168,8 +169,10 @@ fn step(
     way: String,
     target: Target,
 ) -> Result<Step, String> {
-    let (inventory, name) = (inputs.inventory, snapshot.meta.name().as_str());
-    let (status, is_deleted) = (&snapshot.body["status"], snapshot.meta.deleting.is_some());
+    let inventory = inputs.inventory;
+let name = snapshot.meta.name().as_str();
+    let status = &snapshot.body["status"];
+let is_deleted = snapshot.meta.deleting.is_some();
     if let Some(defect) = defect(status, is_deleted, vm.map(|vm| vm.meta.uid.as_str())) {
         return Err(format!("{VM_SNAPSHOT} {name} {defect}"));
     }
@@ -192,7 +195,8 @@ fn step(
                 json!([{"volumeName": state, "labels": {STATE: key.name}}]);
         }
     }
-    let (version, namespace) = (&snapshot.api_version, &key.namespace);
+    let version = &snapshot.api_version;
+let namespace = &key.namespace;
     let stem = Key::new(namespace, &format!("restore-{name}"));
     let restore = Restore {
         snapshot: Shown {

@@ -42,7 +42,8 @@ impl Restore {
     /// A restore names its objects without UIDs, so they are compared here.
     async fn check_preconditions(&self, session: &Session<'_>) -> Result<(), DryRun> {
         let refuse = |reason: String| Err(DryRun::Refused(reason));
-        let (key, snapshot) = (&self.key, self.snapshot.check(session).await?);
+        let key = &self.key;
+let snapshot = self.snapshot.check(session).await?;
         let is_deleted = snapshot["metadata"]["deletionTimestamp"].is_string();
         let uid = self.vm.as_ref().map(|vm| vm.meta.uid.as_str());
         if let Some(defect) = defect(&snapshot["status"], is_deleted, uid) {
@@ -91,7 +92,8 @@ impl Restore {
         let Some(vm) = session.get(&path(Kind::Vm, &self.key)).await? else {
             return failed(format!("But VM {} does not exist", self.key));
         };
-        let (vm, mut unbound) = (decode_vm(&vm), Vec::new());
+        let vm = decode_vm(&vm);
+let mut unbound = Vec::new();
         for disk in items(&restore["status"]["restores"]) {
             let key = Key::new(&self.key.namespace, text(&disk["persistentVolumeClaim"]));
             let is_used = vm

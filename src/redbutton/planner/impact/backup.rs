@@ -60,7 +60,8 @@ pub(super) fn of_coverage(
             .is_none_or(|(_, name)| name != newest.meta.name())
     });
     if let Some(newest) = newer {
-        let (name, phase) = (newest.meta.name(), phase(newest));
+        let name = newest.meta.name();
+let phase = phase(newest);
         plan.impact.push(
             ImpactLine::new(
                 ImpactLevel::Caution,
@@ -90,7 +91,8 @@ fn with_first_view(
     pvc: &Claim,
     backup: &Coverage,
 ) -> ImpactLine {
-    let (subject, name) = (subject(plan.operation, pvc), short_name(cx, pvc));
+    let subject = subject(plan.operation, pvc);
+let name = short_name(cx, pvc);
     let state = match backup.status {
         BackupStatus::None => "no backup",
         BackupStatus::Likely | BackupStatus::Unknown => "no proven backup",

@@ -15,11 +15,9 @@ pub(super) fn of(plan: &mut OperationPlan, cx: &ImpactContext<'_>, pvc: &Claim, 
     let Some(history) = cx.backups.history(pvc, backup) else {
         return;
     };
-    let (prefix, lifetime, restore) = (
-        prefix(plan.operation, pvc),
-        history.lifetime,
-        history.restore,
-    );
+    let prefix = prefix(plan.operation, pvc);
+let lifetime = history.lifetime;
+let restore = history.restore;
     let text = format!("{prefix}the copy was {lifetime}; later writes are lost; {restore}");
     plan.add_detail(text);
     for warning in history.warnings {

@@ -162,7 +162,8 @@ pub(super) fn of_staying(
     pvc: &Claim,
     data: &str,
 ) -> bool {
-    let (subject, key) = (subject(plan.operation, pvc), &pvc.meta.key);
+    let subject = subject(plan.operation, pvc);
+let key = &pvc.meta.key;
     let exposure = exposure_in(plan, cx.inventory, pvc);
     let (line, list, several) = match exposure {
         Exposure::Kept => (
@@ -333,7 +334,8 @@ pub(super) fn of_retain_removed(
         if let Some(pvc) = bound_pvc(cx.inventory, pv)
             && will_be_kept(plan, cx.inventory, pv)
         {
-            let (name, key) = (pv.meta.name(), &pvc.meta.key);
+            let name = pv.meta.name();
+let key = &pvc.meta.key;
             let text = format!("without Retain on PV {name}, its data is deleted with PVC {key}");
             plan.add_impact(ImpactLevel::Loss, text);
             of_backup(plan, cx, pvc, DataAtRisk::Lost);
@@ -346,7 +348,9 @@ pub(super) fn of_retain_removed(
 pub(super) fn of_claim_ref_removed(plan: &mut OperationPlan, pvs: &[&Arc<Volume>]) {
     for pv in pvs {
         let Some((pvc, _)) = &pv.claim else { continue };
-        let (name, class, used) = (pv.meta.name(), &pv.class, describe_use(pv));
+        let name = pv.meta.name();
+let class = &pv.class;
+let used = describe_use(pv);
         plan.require_override(DataAtRisk::Lost);
         let text = format!(
             "PV {name} holds the data of PVC {pvc} ({used}). Without that claimRef, any new PVC of the class \"{class}\" can take the volume and write to it"

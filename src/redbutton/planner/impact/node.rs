@@ -150,7 +150,8 @@ pub(in crate::redbutton) fn of_drain(
         vms.iter()
             .position(|vm| vm.pod.as_ref() == Some(&pod.meta.key))
     };
-    let (mut has_unmanaged_pod, mut has_empty_dir) = (false, false);
+    let mut has_unmanaged_pod = false;
+let mut has_empty_dir = false;
     let mut impacts = Vec::with_capacity(evicted.len());
     let mut rows = Vec::with_capacity(evicted.len());
     for pod in &evicted {

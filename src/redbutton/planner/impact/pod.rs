@@ -124,12 +124,14 @@ fn of_budgets(plan: &mut OperationPlan, cx: &ImpactContext<'_>, pod: &Pod) {
     let is_eviction = plan.operation == Operation::Pod(PodOperation::Evict);
     for budget in budgets(cx, pod.meta.namespace(), &pod.meta.labels) {
         let name = &budget.meta.key.name;
-        let (allowed, removed) = (allowed_evictions(budget), removed_pod_count(cx, budget));
+        let allowed = allowed_evictions(budget);
+let removed = removed_pod_count(cx, budget);
         if allowed >= removed {
             continue;
         }
         let mut text = if allowed == 0 {
-            let (healthy, expected) = (budget.healthy, budget.expected);
+            let healthy = budget.healthy;
+let expected = budget.expected;
             format!("PDB {name} allows no disruption now ({healthy} of {expected} are healthy)")
         } else {
             format!("PDB {name} allows {allowed} of these {removed} pods to be evicted at a time")

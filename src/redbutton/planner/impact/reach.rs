@@ -398,7 +398,8 @@ pub(crate) fn app_set_of(app: &App) -> Option<ObjectRef> {
 
 /// Adds the data of Applications, and of those that they define at any depth.
 fn of_app_trees<'a>(plan: &mut OperationPlan, cx: &ImpactContext<'a>, mut apps: Vec<&'a App>) {
-    let (mut seen, mut reached) = (BTreeSet::new(), Vec::new());
+    let mut seen = BTreeSet::new();
+let mut reached = Vec::new();
     while let Some(app) = apps.pop() {
         if !seen.insert(&app.meta.key) {
             continue;
@@ -418,7 +419,8 @@ fn of_app_trees<'a>(plan: &mut OperationPlan, cx: &ImpactContext<'a>, mut apps: 
 
 /// Adds the data of the Applications that `is_reached` selects among all.
 fn of_any_app(plan: &mut OperationPlan, cx: &ImpactContext<'_>, is_reached: impl Fn(&App) -> bool) {
-    let (apps, freshness) = (&cx.inventory.apps, cx.inventory.freshness(Kind::App));
+    let apps = &cx.inventory.apps;
+let freshness = cx.inventory.freshness(Kind::App);
     let is_listed = freshness.is_complete() || matches!(freshness, Freshness::NotInstalled);
     if !is_listed && apps.iter().all(|app| app.via != AppVia::Api) {
         cascade::of_unread(plan, "not all Argo CD Applications were read");
@@ -536,7 +538,8 @@ fn of_reclaim_policy(plan: &mut OperationPlan, cx: &ImpactContext<'_>, arguments
         return cascade::of_unread(plan, "PVs were not read");
     }
     for pv in named_or_all(cx.inventory.volumes.iter(), |pv| &pv.meta, arguments) {
-        let (name, phase) = (pv.meta.name(), &*pv.phase);
+        let name = pv.meta.name();
+let phase = &*pv.phase;
         let Some((pvc, _)) = &pv.claim else { continue };
         if matches!(phase, "Bound" | "Available") {
             if is_named(name, arguments) {

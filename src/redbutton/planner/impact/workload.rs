@@ -143,10 +143,8 @@ fn of_claims(plan: &mut OperationPlan, cx: &ImpactContext<'_>, set: &Workload, r
     if !cx.require_kind(plan, Kind::Claim, "PVCs") {
         super::kept::of_unlisted(plan, cx.inventory, "PVCs were not read");
     }
-    let (before, after) = (
-        set.ordinals(set.desired.max(set.current)),
-        set.ordinals(replicas),
-    );
+    let before = set.ordinals(set.desired.max(set.current));
+let after = set.ordinals(replicas);
     let is_removed = |ordinal: i32| before.contains(&ordinal) && !after.contains(&ordinal);
     let pvcs = cx.inventory.claims.in_namespace(set.meta.namespace());
     for pvc in pvcs.filter(|pvc| set.number_of_claim(pvc.meta.name()).is_some_and(is_removed)) {
@@ -159,10 +157,8 @@ fn of_added_pods(plan: &mut OperationPlan, cx: &ImpactContext<'_>, workload: &Wo
     if let Some(blocker) = stopping::blocker(plan, cx, workload, &workload.template) {
         return plan.add_impact(ImpactLevel::Caution, format!("a new pod {blocker}"));
     }
-    let (cpu, memory) = (
-        workload.template.request("cpu").times(i64::from(more)),
-        workload.template.request("memory").times(i64::from(more)),
-    );
+    let cpu = workload.template.request("cpu").times(i64::from(more));
+let memory = workload.template.request("memory").times(i64::from(more));
     let nodes = capacity::nodes(cx.inventory, cx.profile);
     let cluster = capacity::cluster(cx.inventory, cx.profile, &nodes);
     plan.add_detail(format!(
@@ -233,7 +229,8 @@ pub(in crate::redbutton) fn of_manual_run(
     }
     // `status.active` lacks the Jobs that were started by hand
     let is_active = |job: &Job| {
-        let (owner, conditions) = (job.meta.controller(), job.conditions.as_slice());
+        let owner = job.meta.controller();
+let conditions = job.conditions.as_slice();
         owner.is_some_and(|owner| owner.uid == cron_job.meta.uid)
             && !conditions.holds("Complete")
             && !conditions.holds("Failed")

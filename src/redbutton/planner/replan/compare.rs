@@ -135,7 +135,8 @@ impl OperationPlan {
 }
 
 fn is_edited(shown: &Object, current: &Object) -> bool {
-    let (old, new) = (shown.meta(), current.meta());
+    let old = shown.meta();
+let new = current.meta();
     if old.resource_version == new.resource_version {
         return false;
     }

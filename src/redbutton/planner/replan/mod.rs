@@ -182,7 +182,7 @@ impl OperationPlan {
             Some((found, preview.unwrap_or_default()))
         });
         let (found, previews): (Vec<Object>, Vec<Preview>) = current.unzip();
-        if let (None, Some(target)) = (found.first(), self.targets.first()) {
+        if found.first().is_none() && let Some(target) = self.targets.first() {
             return Err(NotPlanned::Gone(target.title.clone()));
         }
         let impossible = |refusal: Refusal| NotPlanned::Impossible(refusal.to_string());

@@ -95,7 +95,8 @@ fn probe(text: &str) -> Value {
 }
 
 fn variable(entry: Entry<'_>) -> Value {
-    let (name, value) = (entry.key, entry.value);
+    let name = entry.key;
+let value = entry.value;
     if let Some(key) = between(value, "<set to the key '", "'") {
         let (field, source) = match between(value, " in secret '", "'") {
             Some(secret) => ("secretKeyRef", Some(secret)),

@@ -46,7 +46,8 @@ pub(crate) fn is_heading(line: &str) -> bool {
 
 /// Returns the rows of all tables in a text. The headings may be missing, as after `grep`.
 pub(crate) fn tables(text: &str) -> Vec<PastedEvent> {
-    let (mut all, mut selected) = (Vec::new(), None);
+    let mut all = Vec::new();
+let mut selected = None;
     for line in text.lines().filter_map(paste::line) {
         if let Some(mut event) = table_row(&line.text) {
             event.namespace = event.namespace.or_else(|| selected.clone());

@@ -107,7 +107,8 @@ impl Row {
 
     /// The manifest of the `nth` event about an object.
     pub(super) fn manifest(&self, about: &Value, nth: usize, now: Time) -> Value {
-        let (kind, meta) = (&about["kind"], &about["metadata"]);
+        let kind = &about["kind"];
+let meta = &about["metadata"];
         let name = format!(
             "{}.{}.{nth:05}",
             meta["name"].as_str().unwrap_or_default(),

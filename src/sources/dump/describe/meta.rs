@@ -86,7 +86,8 @@ pub(super) fn selector(text: &str) -> Value {
         in_list = character == '(' || in_list && character != ')';
         character == ',' && !in_list
     });
-    let (mut labels, mut expressions) = (Map::new(), Vec::new());
+    let mut labels = Map::new();
+let mut expressions = Vec::new();
     for term in terms {
         match term.split_once('=') {
             Some((key, value)) => drop(labels.insert(key.into(), value.into())),
@@ -118,8 +119,10 @@ pub(super) fn conditions(object: Entry<'_>) -> Vec<Value> {
     let rows = object.child("Conditions").body.iter();
     rows.filter_map(|row| {
         let mut rest = row.text.as_str();
-        let (kind, status) = (take_word(&mut rest), take_word(&mut rest));
-        let (probed, changed) = (take_date(&mut rest), take_date(&mut rest));
+        let kind = take_word(&mut rest);
+let status = take_word(&mut rest);
+        let probed = take_date(&mut rest);
+let changed = take_date(&mut rest);
         // A message may follow an empty reason, which is one word in a column of its own.
         let has_reason = rest
             .split_once(' ')

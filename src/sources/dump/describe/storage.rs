@@ -10,7 +10,8 @@ use super::{
 /// The source of a PV or of a pod's volume. It is empty for a type that no rule looks into.
 pub(super) fn volume_source(source: Entry<'_>) -> Value {
     let get = |key| source.get(key);
-    let (optional, read_only) = (source.flag("Optional"), source.flag("ReadOnly"));
+    let optional = source.flag("Optional");
+let read_only = source.flag("ReadOnly");
     match source
         .child("Type")
         .value

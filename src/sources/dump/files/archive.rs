@@ -116,7 +116,8 @@ impl Walk<'_> {
         reader: &mut dyn Read,
         layers: usize,
     ) -> io::Result<()> {
-        let (meter, layers) = (self.meter, layers + 1);
+        let meter = self.meter;
+let layers = layers + 1;
         meter.check_layers(layers)?;
         let mut reader = BufReader::new(reader);
         let decoder: Box<dyn Read + '_> = match format {

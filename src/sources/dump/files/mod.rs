@@ -168,7 +168,8 @@ impl Walk<'_> {
         if origin.naming() == Naming::Unrelated {
             return Ok(());
         }
-        let (mut path, mut kind) = (entry.path(), entry.file_type()?);
+        let mut path = entry.path();
+let mut kind = entry.file_type()?;
         if kind.is_symlink() {
             path = path.canonicalize().map_err(|err| {
                 io::Error::new(err.kind(), format!("the link cannot be followed: {err}"))
@@ -193,7 +194,8 @@ impl Walk<'_> {
 
     /// Reads a regular file. Unlike a stream, it can be read in parallel and from its end.
     fn file(&mut self, origin: &Origin, mut file: File) -> io::Result<()> {
-        let (meter, size) = (self.meter, file.metadata()?.len());
+        let meter = self.meter;
+let size = file.metadata()?.len();
         // On macOS, all handles of a spool share one position.
         file.rewind()?;
         let head = body::head(&mut file)?;

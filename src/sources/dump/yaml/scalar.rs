@@ -66,7 +66,8 @@ pub(super) fn key(line: &str) -> Option<Key<'_>> {
 /// Returns where a plain scalar ends in its line (at a key's colon or at a comment), and whether it
 /// needs no escaping in JSON.
 fn plain_end(line: &str) -> (usize, bool) {
-    let (bytes, mut is_bare) = (line.as_bytes(), true);
+    let bytes = line.as_bytes();
+let mut is_bare = true;
     for (at, byte) in bytes.iter().enumerate() {
         match byte {
             _ if ORDINARY[usize::from(*byte)] => {}

@@ -124,7 +124,8 @@ mod tests {
             (false, lost, 1),
             (true, ReadError::Gone, 1),
         ] {
-            let (connections, sent) = (Connections::default(), Cell::new(0));
+            let connections = Connections::default();
+let sent = Cell::new(0);
             let read = || async {
                 sent.set(sent.get() + 1);
                 if closes {

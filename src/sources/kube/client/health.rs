@@ -147,7 +147,7 @@ impl HealthChecker {
                 .borrow_and_update()
                 .as_ref()
                 .and_then(Permissions::gap);
-            if let (&SourceState::Live(at), Some(why)) = (&status.state, gap) {
+            if let &SourceState::Live(at) = &status.state && let Some(why) = gap {
                 status.state = SourceState::Limited { at, why };
             }
             let health = self.health.borrow().clone();
@@ -167,7 +167,8 @@ impl HealthChecker {
         // Wait for credentials first, so that a plugin waiting for a login is not mistaken for an
         // outage.
         self.getter.ready().await;
-        let (started, timeout) = (Instant::now(), self.getter.timeout());
+        let started = Instant::now();
+let timeout = self.getter.timeout();
         // A probe without a response stays open, because the link may only be slow. New ones are
         // sent beside it, because its connection may be dead.
         let mut overdue: Option<BoxFuture<'_, Probed>> = None;

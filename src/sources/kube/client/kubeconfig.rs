@@ -268,7 +268,8 @@ impl Context {
         occasion: Occasion,
         connections: &Connections,
     ) -> Result<Login, LoginError> {
-        let (context, auth) = (self.name.as_str(), self.auth_method());
+        let context = self.name.as_str();
+let auth = self.auth_method();
         let login = self.build_client(logins, occasion, connections).await;
         match &login {
             Ok(login) => {

@@ -143,11 +143,9 @@ mod tests {
 
     #[test]
     fn no_proxy_is_matched_against_the_server() {
-        let (named, v4, v6) = (
-            "https://api.lab.example:6443",
-            "https://192.0.2.7",
-            "https://[2001:db8::7]:6443",
-        );
+        let named = "https://api.lab.example:6443";
+let v4 = "https://192.0.2.7";
+let v6 = "https://[2001:db8::7]:6443";
         for (server, no_proxy, is_direct) in [
             (named, "", false),
             (named, "proxy.example", false),

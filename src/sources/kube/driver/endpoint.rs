@@ -47,7 +47,9 @@ impl Endpoint {
             Some(version) => format!("resourceVersion={}", url_encode(version)),
             None => "sendInitialEvents=true&resourceVersionMatch=NotOlderThan".to_owned(),
         };
-        let (path, selectors, seconds) = (&self.path, &self.selectors, duration.as_secs());
+        let path = &self.path;
+let selectors = &self.selectors;
+let seconds = duration.as_secs();
         format!("{path}?watch=1{bookmarks}&{from}&timeoutSeconds={seconds}{selectors}")
     }
 }

@@ -261,11 +261,11 @@ mod tests {
         lists_work: bool,
         can_resume: bool,
     ) -> Vec<ReadRequest> {
-        let (mut policy, mut log) = (
-            RetryPolicy::new(priority),
-            RetryLog::new("Pod".into(), None),
-        );
-        let (mut request, mut sent, mut time) = (policy.list(), Vec::new(), Duration::ZERO);
+        let mut policy = RetryPolicy::new(priority);
+let mut log = RetryLog::new("Pod".into(), None);
+        let mut request = policy.list();
+let mut sent = Vec::new();
+let mut time = Duration::ZERO;
         while time.as_secs() < 60 && sent.len() < 1000 {
             sent.push(request);
             let works = lists_work && request != ReadRequest::Watch;

@@ -79,7 +79,8 @@ impl RetryLog {
             ReadError::Unreadable(_) | ReadError::Refused(..) => true,
             _ => self.failures > TOLERATED_FAILURES,
         };
-        let (kind, namespace) = (&*self.kind, self.namespace.as_deref());
+        let kind = &*self.kind;
+let namespace = self.namespace.as_deref();
         let retry_ms = delay.as_millis();
         if is_own && self.logged == Logged::Nothing {
             self.logged = Logged::Failure;

@@ -19,7 +19,8 @@ impl KubeReader {
         &self,
         kind: &ApiKind,
     ) -> Result<Option<Vec<Object>>, ReaderError> {
-        let (mut objects, mut translator) = (Vec::new(), Translator::default());
+        let mut objects = Vec::new();
+let mut translator = Translator::default();
         let keep = |page: &str| {
             let page: Value = serde_json::from_str(page).unwrap_or_default();
             let room = (MAX_OBJECTS + 1).saturating_sub(objects.len());

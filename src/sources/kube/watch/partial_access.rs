@@ -60,7 +60,8 @@ impl PartialAccess {
 
 impl State {
     fn freshness(&self) -> Option<Freshness> {
-        let (namespaces, denial) = (&self.namespaces, self.denial.clone());
+        let namespaces = &self.namespaces;
+let denial = self.denial.clone();
         if namespaces.is_empty() {
             return Some(Freshness::Forbidden(denial));
         }

@@ -344,7 +344,8 @@ mod tests {
 
     #[test]
     fn rows_share_their_names_with_the_pods() {
-        let (translator, table) = (SharedTranslator::default(), recording());
+        let translator = SharedTranslator::default();
+let table = recording();
         let mut body = serde_json::Deserializer::from_str(&table);
         let rows = read_with_metadata(&mut body, &translator).unwrap();
         let name = &rows[0].pod.name;

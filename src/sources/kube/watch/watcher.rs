@@ -55,7 +55,8 @@ impl Watcher {
     /// Watches until the receiver is dropped (`None`), or until the kind is forbidden or not found
     /// (that error).
     pub(in crate::sources::kube) async fn run(self) -> Option<ReadError> {
-        let (getter, health) = (self.getter.clone(), self.health.clone());
+        let getter = self.getter.clone();
+let health = self.health.clone();
         let mode = self.mode.clone();
         let subscriber = BuiltinSubscriber {
             watcher: self,

@@ -166,10 +166,8 @@ impl Lines<'_> {
             self.field("chart", &*source.chart);
             self.field("tracks", &*source.revision);
         }
-        let (deployed, in_git) = (
-            short_revision(app.deployed()),
-            short_revision(&app.revision),
-        );
+        let deployed = short_revision(app.deployed());
+let in_git = short_revision(&app.revision);
         let is_other = !in_git.is_empty() && deployed != in_git;
         self.field("revision", deployed);
         if is_other {
@@ -279,7 +277,8 @@ impl Lines<'_> {
             self.sync_windows(windows);
         }
         if !details.differences.is_empty() {
-            let (left, right) = ("in the cluster", "in Git");
+            let left = "in the cluster";
+let right = "in Git";
             self.head(format!(
                 "Differences · {}   - {left}, + {right}",
                 details.differences.len()

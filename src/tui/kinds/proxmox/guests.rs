@@ -232,7 +232,7 @@ impl Lines<'_> {
         };
         let link = DetailLine::Link("host".into(), host, status.into(), level);
         self.out.push(link);
-        if let (Some(cores), Some(cpu)) = (guest.cores, guest.cpu) {
+        if let Some(cores) = guest.cores && let Some(cpu) = guest.cpu {
             self.field("cpu", format!("{:.0}% of {cores} cores used", cpu * 100.0));
         }
         self.field_at(
@@ -259,7 +259,8 @@ impl Lines<'_> {
         };
         self.field_at("lock", lock, Level::Warning);
         if let Some(start) = state.failed_start(guest) {
-            let (ago, reason) = (age(start.ended, self.now), start.failure_reason());
+            let ago = age(start.ended, self.now);
+let reason = start.failure_reason();
             let text = format!("failed {ago} ago: {reason}");
             self.field_at("last start", text, Level::Critical);
         }

@@ -237,7 +237,8 @@ fn review(app: &mut App, change: Change<TypedCommand>) {
         let unseen = ConfirmDialog::new(app, change.any(Work::Command), Opener::User);
         return super::replan::request(app, unseen);
     }
-    let (command, needs) = (change.work().clone(), change.needs().clone());
+    let command = change.work().clone();
+let needs = change.needs().clone();
     let mut dialog = ConfirmDialog::new(app, change.any(Work::Command), Opener::User);
     if command.assessment.plan().is_none() {
         let judgement = &command.judgement;
@@ -261,7 +262,8 @@ fn review(app: &mut App, change: Change<TypedCommand>) {
 
 /// Requests the plan of a typed push. Returns the ID of the request.
 fn plan_push(app: &mut App, judgement: &Judgement) -> u64 {
-    let (id, inventory) = (app.next_id(), Box::new(app.inventory.clone()));
+    let id = app.next_id();
+let inventory = Box::new(app.inventory.clone());
     let request = Job::PlanPush(id, inventory, Box::new(judgement.clone()));
     app.outbox.push(request);
     id

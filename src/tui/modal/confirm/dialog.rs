@@ -213,10 +213,8 @@ fn separator(app: &App, room: usize, above: usize, below: usize) -> Line<'static
         (above, 0) => format!(" {} above: ↑ ", counted(above, "line")),
         (above, below) => format!(" {above} above, {below} below: ↑↓ "),
     };
-    let (left, edge) = (
-        room.saturating_sub(width(&hint) + 2),
-        app.theme.border(false),
-    );
+    let left = room.saturating_sub(width(&hint) + 2);
+let edge = app.theme.border(false);
     Line::from(vec![
         Span::styled("─".repeat(left), edge),
         Span::styled(hint, app.theme.warning()),

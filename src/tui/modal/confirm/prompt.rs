@@ -27,7 +27,8 @@ pub(super) fn lines(
     room: usize,
     unread: usize,
 ) -> Vec<Line<'static>> {
-    let (theme, needs) = (&app.theme, dialog.change.needs());
+    let theme = &app.theme;
+let needs = dialog.change.needs();
     match dialog.question {
         Question::Reason => return reason(app, dialog, room),
         Question::NewReason => return reason_field(app, dialog, room),
@@ -131,7 +132,8 @@ fn entry(
 
 /// Says why the last key was ignored, and what to do next.
 fn status(app: &App, dialog: &ConfirmDialog, unread: usize) -> (String, Style) {
-    let (theme, answer) = (&app.theme, &dialog.answer);
+    let theme = &app.theme;
+let answer = &dialog.answer;
     match dialog.state {
         DialogState::Outdated => (
             "press esc and start again to see the current impact".into(),
@@ -150,7 +152,8 @@ fn status(app: &App, dialog: &ConfirmDialog, unread: usize) -> (String, Style) {
 }
 
 fn next_step(app: &App, dialog: &ConfirmDialog, unread: usize) -> (String, Style) {
-    let (theme, answer) = (&app.theme, &dialog.answer);
+    let theme = &app.theme;
+let answer = &dialog.answer;
     let text = match (dialog.objection(app), app.glass.seal()) {
         _ if dialog.change.is_refused() => {
             return (

@@ -25,7 +25,8 @@ pub(in crate::tui::modal) fn draw(
 ) {
     // the glass closes by itself
     dialog.follow_glass(app);
-    let (room, mut scroll) = (dialog::text_width(area), dialog.scroll);
+    let room = dialog::text_width(area);
+let mut scroll = dialog.scroll;
     let question = |unread| prompt::lines(app, dialog, room, unread);
     dialog::draw(
         frame,
@@ -108,7 +109,8 @@ fn protection(app: &App, dialog: &ConfirmDialog) -> Option<String> {
 }
 
 fn line(app: &App, dialog: &ConfirmDialog, topic: Topic, statement: &Statement) -> MarkedLine {
-    let (theme, text) = (&app.theme, &statement.text);
+    let theme = &app.theme;
+let text = &statement.text;
     let (symbol_style, style) = match statement.level {
         Some(ImpactLevel::Loss) => (theme.broken(), theme.broken()),
         Some(ImpactLevel::Caution | ImpactLevel::Unknown) => (theme.warning(), theme.text()),

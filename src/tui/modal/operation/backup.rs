@@ -55,7 +55,8 @@ pub(in crate::tui::modal) fn leave(app: &mut App, work: Work, missing: MissingBa
     let Some(change) = LeftChange::of(work) else {
         return;
     };
-    let (operation, objects) = (missing.operation, missing.objects.clone());
+    let operation = missing.operation;
+let objects = missing.objects.clone();
     let awaited = Awaited::Backups(missing);
     offer(app, operation, &objects, Some(Detour { change, awaited }));
 }

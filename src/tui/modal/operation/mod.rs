@@ -144,7 +144,9 @@ fn choose(app: &mut App, code: KeyCode, mut choice: Choice, detour: Option<Detou
 
 /// Starts a confirmed operation.
 pub(super) fn execute(app: &mut App, confirmed: Authorized<OperationPlan>, detour: Option<Detour>) {
-    let (id, plan, authorization) = (app.next_id(), confirmed.work(), confirmed.authorization());
+    let id = app.next_id();
+let plan = confirmed.work();
+let authorization = confirmed.authorization();
     let reason = authorization.reason();
     let who = if plan.operation.is_guided() {
         if plan.tier > Tier::Nudge {

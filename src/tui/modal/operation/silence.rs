@@ -137,11 +137,13 @@ pub(super) fn lines(
     room: usize,
     height: usize,
 ) -> (String, Vec<Line<'static>>) {
-    let (theme, draft) = (&app.theme, &form.draft);
+    let theme = &app.theme;
+let draft = &form.draft;
     let others = draft.others(&app.inventory);
     let other_lines = others.len().min(MAX_OTHERS);
     let rows = height.saturating_sub(FIXED_LINES + other_lines).max(1);
-    let (labels, skip) = (draft.labels(), (form.cursor + 1).saturating_sub(rows));
+    let labels = draft.labels();
+let skip = (form.cursor + 1).saturating_sub(rows);
     let matched = labels.iter().filter(|label| label.is_matched).count();
     let heading = format!(" Matchers · {matched} of {} labels", labels.len());
     let mut lines = vec![
@@ -170,7 +172,8 @@ pub(super) fn lines(
 
 fn duration_line(app: &App, form: &SilenceForm, room: usize) -> Line<'static> {
     const HEAD: &str = " Duration  ";
-    let (theme, draft) = (&app.theme, &form.draft);
+    let theme = &app.theme;
+let draft = &form.draft;
     let (end, style) = match draft.end(app.now) {
         Ok(end) => (
             format!("until {}", app.local(end).strftime("%F %R")),

@@ -53,7 +53,8 @@ pub(in crate::tui::modal) fn lines(
             (waiting, state, theme.text(), returns)
         }
         Stage::Failed(reason) => {
-            let (title, note) = (failed, "Nothing was deleted.");
+            let title = failed;
+let note = "Nothing was deleted.";
             (title, format!("✖ {reason}"), theme.broken(), note)
         }
     };
@@ -64,7 +65,8 @@ pub(in crate::tui::modal) fn lines(
 }
 
 fn ways(app: &App, choice: &Choice, room: usize) -> Vec<Line<'static>> {
-    let (theme, offers) = (&app.theme, &choice.offers);
+    let theme = &app.theme;
+let offers = &choice.offers;
     let mut lines = Vec::new();
     for (at, entry) in choice.entries().enumerate() {
         let (mark, style) = if at == choice.cursor {

@@ -69,7 +69,7 @@ pub(super) fn written_time(line: &str, now: Time) -> Option<Time> {
     });
     let found = TIME.as_ref()?.captures(line)?;
     let group = |index| found.get(index).map(|group| group.as_str());
-    if let (Some(seconds), Some(fraction)) = (group(8), group(9)) {
+    if let Some(seconds) = group(8) && let Some(fraction) = group(9) {
         let nanoseconds = format!("{fraction:0<9}").parse().ok()?;
         return Time::new(seconds.parse().ok()?, nanoseconds).ok();
     }
@@ -77,8 +77,10 @@ pub(super) fn written_time(line: &str, now: Time) -> Option<Time> {
         || now.to_zoned(TimeZone::UTC).year().to_string(),
         str::to_owned,
     );
-    let (month, day) = (group(2).or(group(4))?, group(3).or(group(5))?);
-    let (clock, zone) = (group(6)?, group(7).unwrap_or("Z"));
+    let month = group(2).or(group(4))?;
+let day = group(3).or(group(5))?;
+    let clock = group(6)?;
+let zone = group(7).unwrap_or("Z");
     format!("{year}-{month}-{day}T{clock}{zone}").parse().ok()
 }
 

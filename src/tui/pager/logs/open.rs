@@ -108,7 +108,8 @@ fn container_index(pod: &Pod, status: &ContainerStatus) -> usize {
 
 /// Explains why a pod has no log.
 fn no_log_reason(pod: &Pod) -> String {
-    let (name, first) = (pod.meta.name(), pod.all_statuses().next());
+    let name = pod.meta.name();
+let first = pod.all_statuses().next();
     let container = first.map_or("it is", |status| &status.name);
     format!(
         "{name} has no log: {container} {}",
@@ -146,7 +147,7 @@ pub(crate) fn logs(app: &mut App) {
         .pod()
         .and_then(|pod| app.inventory.pods.get(&pod.key));
     let container = pod.and_then(|pod| default_container(pod));
-    if let (Some(pod), None) = (pod, &container) {
+    if let Some(pod) = pod && container.is_none() {
         let reason = no_log_reason(pod);
         app.notify(reason);
         return;

@@ -192,18 +192,20 @@ impl PodLogs {
 
     /// Adds the pod of a piece of evidence if it is not in the inventory. A dump may have its log.
     fn add_deleted_pod(&mut self) {
-        if let (Some(object), Some(container)) = (self.target.pod(), &self.container)
+        if let Some(object) = self.target.pod() && let Some(container) = &self.container
             && self.matching.is_empty()
             && !self.mode.is_live
         {
-            let (mut pod, container) = (Pod::default(), Text::from(container.as_str()));
+            let mut pod = Pod::default();
+let container = Text::from(container.as_str());
             pod.meta.key = object.key.clone();
             self.add_member(Arc::new(pod), vec![container]);
         }
     }
 
     fn add_member(&mut self, pod: Arc<Pod>, containers: Vec<Text>) {
-        let (mark, is_new) = (self.marks.assign(&pod.meta), self.is_new(&pod));
+        let mark = self.marks.assign(&pod.meta);
+let is_new = self.is_new(&pod);
         let marks_failure = self.target.pod().is_none() && !self.mode.previous;
         let mut streams = Vec::new();
         for container in containers {

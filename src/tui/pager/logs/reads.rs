@@ -165,7 +165,8 @@ pub(crate) fn on_part(app: &mut App, id: u64, part: &str) {
     let Some(pods) = view.log.as_mut().and_then(|log| log.pods.as_mut()) else {
         return view.add(part);
     };
-    let (mode, marks_tail) = (pods.mode, pods.is_merged() && !pods.mode.is_dump);
+    let mode = pods.mode;
+let marks_tail = pods.is_merged() && !pods.mode.is_dump;
     let Some(stream) = pods.stream(id) else {
         return;
     };
@@ -179,7 +180,8 @@ if !marks_tail { marker = None; }
 
 /// Handles the end of a log.
 pub(crate) fn on_end(app: &mut App, id: u64, failure: Option<LogFailure>) {
-    let (now, page) = (app.now, app.page);
+    let now = app.now;
+let page = app.page;
     let Some(view) = view_of(app, id) else { return };
     let Some(pods) = view.log.as_mut().and_then(|log| log.pods.as_mut()) else {
         return view.finish(failure.map(|failure| failure.reason), page);

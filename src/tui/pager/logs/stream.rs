@@ -165,7 +165,8 @@ impl Stream {
 
     /// Applies the pod's current status.
     pub(super) fn observe(&mut self, pod: &Pod) {
-        let (old, new) = (self.instance, Instance::of(pod, &self.source.container));
+        let old = self.instance;
+let new = Instance::of(pod, &self.source.container);
         if old == new {
             return;
         }

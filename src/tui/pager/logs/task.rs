@@ -13,7 +13,8 @@ pub(crate) fn is_task(object: &ObjectRef) -> bool {
 /// Returns the task that makes a Proxmox VE guest or host unhealthy: the last task of a guest or
 /// the last backup of a host, if it failed.
 pub(super) fn failed_task(inventory: &Inventory, object: &ObjectRef) -> Option<ObjectRef> {
-    let (host, name) = (&object.key.namespace, &object.key.name);
+    let host = &object.key.namespace;
+let name = &object.key.name;
     let is_relevant = |task: &&PveTask| match &*object.kind {
         "pve-node" => task.node == *name && &*task.kind == "vzdump",
         _ => {

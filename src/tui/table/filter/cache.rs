@@ -41,7 +41,8 @@ impl FilterCache {
         self.texts.compact_if_sparse();
         let keys: Vec<TermKey> = terms.iter().map(|term| TermKey::of(term, stamp)).collect();
         // the bits whose matches, and whose misses, stay true
-        let (mut matches, mut misses) = (0, 0);
+        let mut matches = 0;
+let mut misses = 0;
         for (index, (old, new)) in self.terms.iter().zip(&keys).enumerate() {
             let literal = own_bit(index) | other_column_bit(index);
             match (&old.word, &new.word) {

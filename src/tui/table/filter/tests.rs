@@ -65,7 +65,8 @@ fn lines() -> Vec<Line> {
 /// Returns the filter and the names of the rows that it leaves, with matches in a name first.
 fn apply(text: &str, lines: Vec<Line>) -> (Filter, Vec<&'static str>) {
     let columns = columns();
-    let (mut filter, mut cache) = (Filter::parse(text, &columns).0, FilterCache::default());
+    let mut filter = Filter::parse(text, &columns).0;
+let mut cache = FilterCache::default();
     let mut rows: Vec<u32> = (0..).take(lines.len()).collect();
     let searched = Searched {
         columns: &columns,

@@ -33,11 +33,13 @@ impl Diff {
         may_keep: bool,
         each: impl FnOnce(&mut dyn FnMut(&Arc<T>)),
     ) -> (Self, Vec<Arc<T>>) {
-        let (mut diff, mut added) = (Self::default(), Vec::new());
+        let mut diff = Self::default();
+let mut added = Vec::new();
         diff.moved.reserve(old.len());
         let candidates = if may_keep { old } else { &[] };
         let mut ahead = FxHashMap::default();
-        let (mut indexed, mut misses) = (0, 0);
+        let mut indexed = 0;
+let mut misses = 0;
         each(&mut |object| {
             let next = diff.moved.len();
             let found = match candidates.get(next) {

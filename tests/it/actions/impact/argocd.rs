@@ -103,7 +103,8 @@ fn a_pvc_that_left_git_is_at_risk_from_every_prune() {
 
 #[test]
 fn the_sync_annotations_of_a_pvc_are_honored() {
-    let (prune, delete) = ("argocd app sync a --prune", "argocd app delete a");
+    let prune = "argocd app sync a --prune";
+let delete = "argocd app delete a";
     let left = [app("a", &[prunable(PVC, "data")])];
     assert!(!needs_override(&left, with_options("Prune=false"), prune));
     assert!(needs_override(&left, with_options("Prune=false"), delete));

@@ -157,10 +157,8 @@ fn a_snapshot_was_restored_if_a_bound_pvc_has_it_as_its_source() {
 fn snapshots_with_one_driver_and_handle_are_one_copy() {
     let shared =
         |policy, driver| imported(taken(csi_volume(), "Retain"), "clone/s", policy, driver);
-    let (command, loss) = (
-        "kubectl delete ns clone",
-        "PVC db/data loses its only backup",
-    );
+    let command = "kubectl delete ns clone";
+let loss = "PVC db/data loses its only backup";
     let objects = shared("Delete", "topolvm.io");
     assert_explained(&objects, command, true, loss);
     assert_explained(

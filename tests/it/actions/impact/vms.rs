@@ -282,7 +282,8 @@ fn a_vm_offers_what_kubevirt_accepts() {
         (Operation::Vm(VmOperation::Migrate), "migrate"),
     ];
     let offered = |items: Vec<Value>| {
-        let (inventory, vm) = (cluster(items), [ObjectRef::new(VM, "lab", "a")]);
+        let inventory = cluster(items);
+let vm = [ObjectRef::new(VM, "lab", "a")];
         let profile = Profile::default();
         let accepted = all.iter().filter(|(action, _)| {
             plan_operation(&inventory, &profile, *action, &vm, Time::now()).is_ok()

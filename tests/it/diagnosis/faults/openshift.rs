@@ -110,7 +110,8 @@ fn an_extension_or_a_catalog_fails_by_its_progressing_condition() {
         let body = cluster_scoped(&[main, condition("Progressing", status, reason, 3000)]);
         Cluster::healthy().add("olm.operatorframework.io/v1", kind, "tools", body)
     };
-    let (extension, catalog) = ("ClusterExtension", "ClusterCatalog");
+    let extension = "ClusterExtension";
+let catalog = "ClusterCatalog";
     let installed = ("Installed", "True", "Succeeded");
     for (kind, main, progressing) in [
         (

@@ -152,10 +152,8 @@ fn a_policy_blocks_an_address_that_is_no_pod_unless_a_rule_covers_it() {
             .causes
             .swap_remove(0)
     };
-    let (lan, api) = (
-        "192.0.2.40:5432: i/o timeout",
-        "172.30.0.1:443: i/o timeout",
-    );
+    let lan = "192.0.2.40:5432: i/o timeout";
+let api = "172.30.0.1:443: i/o timeout";
     for (error, egress) in [
         (lan, json!([])),
         (lan, block("198.51.100.0/24", 5432)),

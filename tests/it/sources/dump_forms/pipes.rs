@@ -6,7 +6,8 @@ use super::*;
 
 /// Returns what a command prints for this input, and asserts that it leaves no temporary file.
 fn piped(arguments: &[&str], input: &[u8]) -> String {
-    let (home, temporary) = (folder(&[]), folder(&[]));
+    let home = folder(&[]);
+let temporary = folder(&[]);
     let mut child = Command::new(env!("CARGO_BIN_EXE_redbutton"))
         .args(arguments)
         .env_clear()

@@ -14,8 +14,10 @@ fn the_name_does_not_matter() {
 
 #[test]
 fn documents_are_found_among_other_text() {
-    let (a, b) = (pod("a"), pod("b"));
-    let (a_yaml, b_yaml) = (pod_yaml("a"), pod_yaml("b"));
+    let a = pod("a");
+let b = pod("b");
+    let a_yaml = pod_yaml("a");
+let b_yaml = pod_yaml("b");
     let indented: String = a_yaml.lines().map(|line| format!("    {line}\n")).collect();
     let watched = json!({"type": "ADDED", "object": b});
     let texts = [

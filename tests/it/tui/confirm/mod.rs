@@ -331,7 +331,8 @@ fn a_long_command_is_confirmed_only_after_all_of_it_was_on_screen() {
     let line = format!("helm upgrade plex ./plex {}", settings.join(" "));
     type_command(&mut app, &line);
     update(&mut app, Event::Quiet);
-    let (mut seen, mut pages) = (drawn(&mut app, 80, 24), 1);
+    let mut seen = drawn(&mut app, 80, 24);
+let mut pages = 1;
     while drawn(&mut app, 80, 24).contains("still to read") {
         update(&mut app, Event::Quiet);
         assert!(!runs(&key(&mut app, KeyCode::Char('y'))), "{seen}");

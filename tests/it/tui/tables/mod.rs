@@ -164,7 +164,8 @@ fn click_selects_a_row_or_sorts_by_a_column_header() {
     let line = table.lines().nth(head).unwrap();
     let column = line.chars().take_while(|c| *c != 'C').count();
     let click = |app: &mut App, x: usize, y: usize| {
-        let (x, y) = (u16::try_from(x).unwrap(), u16::try_from(y).unwrap());
+        let x = u16::try_from(x).unwrap();
+let y = u16::try_from(y).unwrap();
         update(app, Event::Click(x, y));
         app.derive();
     };

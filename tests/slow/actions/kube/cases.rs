@@ -224,10 +224,8 @@ async fn add_vm_cases(world: &World, add: &mut impl FnMut(Operation, &'static st
                 })
         })
         .unwrap();
-    let (vm, vmi) = (
-        path(migratable, VIRT, "virtualmachines"),
-        path(migratable, VIRT, "virtualmachineinstances"),
-    );
+    let vm = path(migratable, VIRT, "virtualmachines");
+let vmi = path(migratable, VIRT, "virtualmachineinstances");
     add(Operation::Vm(VmOperation::Migrate), "VirtualMachine", &vm);
     add(
         Operation::Vm(VmOperation::Pause),

@@ -93,7 +93,8 @@ fn first_step(scan: &Value, case: &Case) -> Result<String, String> {
 
 /// Takes the first step of a case, if that keeps its volume.
 fn keep_as_told(stage: &Stage<'_>, case: &Case) -> Result<(), String> {
-    let (step, pvc) = (first_step(&diagnose(stage), case)?, case.pvc());
+    let step = first_step(&diagnose(stage), case)?;
+let pvc = case.pvc();
     if !step.contains(&format!("`redbutton volumes keep {pvc}`")) {
         return Err(step);
     }
@@ -108,7 +109,8 @@ fn commands(
     errors: &[Option<String>],
 ) -> Vec<Option<Vec<String>>> {
     eventually(|| {
-        let (scan, present) = (diagnose(site.stage), site.objects());
+        let scan = diagnose(site.stage);
+let present = site.objects();
         let command = |(case, error): (&Case, &Option<String>)| match error {
             Some(refusal) => Ok(Some(command_in(refusal))),
             None if present.is_kept(case) || !present.is_bound(case) => Ok(None),
@@ -195,8 +197,10 @@ fn an_ephemeral_volume_goes_by_itself(stage: &Stage<'_>) {
 
 /// Argo CD does not try a commit again, so after keeping the incident asks for a sync.
 fn a_sync_without_retries_takes_a_second_step(site: &Site<'_>, argocd: &ArgoCd) {
-    let (stage, cases) = (site.stage, site.deploy(&[Way::Prune]));
-    let (case, app) = (&cases[0], &cases[0].namespace);
+    let stage = site.stage;
+let cases = site.deploy(&[Way::Prune]);
+    let case = &cases[0];
+let app = &cases[0].namespace;
     let once =
         json!({"spec": {"syncPolicy": {"retry": {"limit": 1, "backoff": {"duration": "1s"}}}}});
     stage.run(&format!(
@@ -223,7 +227,8 @@ fn a_sync_without_retries_takes_a_second_step(site: &Site<'_>, argocd: &ArgoCd) 
 
 /// The Application is Synced by then, and the refusal is of a PVC with the same name.
 fn a_second_forced_sync_waits_for_the_new_volume(site: &Site<'_>) {
-    let (stage, cases) = (site.stage, site.deploy(&[Way::ForceWithReplace]));
+    let stage = site.stage;
+let cases = site.deploy(&[Way::ForceWithReplace]);
     let case = &cases[0];
     site.delete(&cases);
     eventually(|| keep_as_told(stage, case));
@@ -261,7 +266,8 @@ fn rounds(rng: &mut Rng) -> Vec<(Vec<Way>, bool)> {
 }
 
 fn no_way_loses_a_checksum(site: &Site<'_>) {
-    let (started, mut all) = (Instant::now(), Vec::new());
+    let started = Instant::now();
+let mut all = Vec::new();
     for (ways, has_console) in rounds(&mut Rng::with_seed(soak::seed(1))) {
         let ended = round(site, &ways, has_console).into_iter();
         all.extend(ended.map(|(case, has_waited)| (case, has_console, has_waited)));
@@ -271,7 +277,8 @@ fn no_way_loses_a_checksum(site: &Site<'_>) {
             started.elapsed().as_secs()
         );
     }
-    let (present, mut counts) = (site.objects(), BTreeMap::<_, Count>::new());
+    let present = site.objects();
+let mut counts = BTreeMap::<_, Count>::new();
     for (case, has_console, has_waited) in &all {
         let console = if *has_console { "open" } else { "closed" };
         let count = counts.entry((console, case.way)).or_default();
@@ -297,7 +304,8 @@ fn no_client_loses_a_volume_that_was_created_after_init() {
         let Some(assets) = assets(&["argocd", "redis-server"]) else {
             return;
         };
-        let (stage, runtime) = (Stage::new(node), tokio::runtime::Runtime::new().unwrap());
+        let stage = Stage::new(node);
+let runtime = tokio::runtime::Runtime::new().unwrap();
         let argocd = runtime.block_on(ArgoCd::start_for(assets, &node.kubeconfig));
         let site = Site::new(&stage);
         runtime.block_on(argocd.create_application(site.application("empty")));

@@ -214,7 +214,8 @@ fn rescue_from_a_forced_replacement(git: &GitOps<'_>) {
 }
 
 fn patch_the_class(git: &GitOps<'_>) {
-    let (class, checkout) = (format!("sc/{}", git.stage.name), git.repo.checkout());
+    let class = format!("sc/{}", git.stage.name);
+let checkout = git.repo.checkout();
     let fix =
         |flag| User(git.stage).shell(&["fix", &class, flag, "--repo", checkout.to_str().unwrap()]);
     fix("--write");
@@ -397,7 +398,8 @@ fn the_same_bytes_come_back_after_a_prune_a_second_rebind_a_rename_and_damage() 
         let Some(assets) = assets(&["argocd", "redis-server"]) else {
             return;
         };
-        let (stage, runtime) = (Stage::new(node), tokio::runtime::Runtime::new().unwrap());
+        let stage = Stage::new(node);
+let runtime = tokio::runtime::Runtime::new().unwrap();
         let argocd = runtime.block_on(ArgoCd::start_for(assets, &node.kubeconfig));
         let git = &GitOps::new(&stage);
         runtime.block_on(argocd.create_application(git.application("root")));

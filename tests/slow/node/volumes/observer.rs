@@ -57,7 +57,8 @@ fn every_deleted_pvc_comes_back_with_the_same_bytes() {
             stage.start_reader(&tenant.name, tenant.pvc());
         }
         for lost in &all {
-            let (tenant, step) = (&lost.tenant, lost.step);
+            let tenant = &lost.tenant;
+let step = lost.step;
             let read = stage.read(&tenant.name, tenant.pvc());
             assert_eq!(read, lost.original.checksum, "{step:?}");
             if let Some(replacement) = &lost.replacement {
@@ -78,8 +79,11 @@ fn assert_volumes_are_really_deleted(stage: &Stage<'_>) {
 
 /// Fills the tenant's volume, and has the program delete its PVC.
 fn lose(tenant: Tenant<'_>, step: Step) -> Lost<'_> {
-    let (stage, name, pvc) = (tenant.stage, &*tenant.name, tenant.pvc());
-    let (user, original) = (User(stage), stage.fill(name, pvc));
+    let stage = tenant.stage;
+let name = &*tenant.name;
+let pvc = tenant.pvc();
+    let user = User(stage);
+let original = stage.fill(name, pvc);
     match step.loss {
         Loss::DeletePvc => user.console(name, "pvc", pvc, |screen| screen.send(DELETE)),
         Loss::DeleteNamespace => {
@@ -136,7 +140,9 @@ fn settle(
         ..
     }: &Lost<'_>,
 ) {
-    let (stage, name, pv) = (tenant.stage, &*tenant.name, &*original.pv);
+    let stage = tenant.stage;
+let name = &*tenant.name;
+let pv = &*original.pv;
     let user = User(stage);
     assert!(
         original.is_intact(),

@@ -75,7 +75,8 @@ pub struct Step {
 impl Step {
     fn new(rng: &mut Rng, loss: Loss) -> Self {
         let mut prompt = || rng.choice([Prompt::Console, Prompt::Shell]).unwrap();
-        let (prompt, rebind) = (prompt(), prompt());
+        let rebind = prompt();
+let prompt = prompt();
         Self {
             loss,
             prompt,

@@ -129,7 +129,8 @@ impl<'a> TestApp<'a> {
 
     /// Creates the namespace and an Application with the sources in `spec`, and syncs it.
     async fn register(&self, mut spec: Value) {
-        let (cluster, name) = (&self.argo.cluster, &self.name);
+        let cluster = &self.argo.cluster;
+let name = &self.name;
         let namespace = json!({"metadata": {"name": name}});
         cluster.create("/api/v1/namespaces", namespace).await;
         spec["project"] = "default".into();

@@ -42,7 +42,8 @@ async fn fix_the_selector(layout: fn(&ChartRepository, &str) -> [(&'static str, 
     let home = home(&argo, true);
     let config = home.path().join("redbutton/config.toml");
     let mut config = std::fs::File::options().append(true).open(config).unwrap();
-    let (url, checkout) = (app.git(&["remote", "get-url", "origin"]), app.checkout());
+    let url = app.git(&["remote", "get-url", "origin"]);
+let checkout = app.checkout();
     let entry = format!("[[repository]]\nurl = {url:?}\ncheckout = {checkout:?}");
     writeln!(config, "{entry}").unwrap();
 

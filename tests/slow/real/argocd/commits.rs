@@ -153,7 +153,8 @@ async fn a_pruned_service_is_found_behind_a_merge_and_a_rewritten_history() {
     shop.app
         .set_auto_sync(serde_json::json!({"prune": true}))
         .await;
-    let (good, service) = (shop.read(WEB_FILE), &WEB[WEB.rfind("---").unwrap()..]);
+    let good = shop.read(WEB_FILE);
+let service = &WEB[WEB.rfind("---").unwrap()..];
 
     git("switch --create tidy");
     let commit = shop.commit(

@@ -30,7 +30,8 @@ async fn dialogs_in_a_terminal() {
 /// A home folder with the configuration, and an `argocd` that is logged in.
 pub(super) fn home(argo: &ArgoCd, with_api: bool) -> tempfile::TempDir {
     let home = tempfile::tempdir().unwrap();
-    let (token, ca) = (argo.token_file(), argo.ca_file());
+    let token = argo.token_file();
+let ca = argo.ca_file();
     let mut config = String::new();
     if with_api {
         config = format!(

@@ -53,7 +53,8 @@ async fn shop<'a>(argo: &'a ArgoCd, home: &Path, pvc: &str) -> TestApp<'a> {
     start_the_pod(argo).await;
     let config = home.join("redbutton/config.toml");
     let mut config = std::fs::File::options().append(true).open(config).unwrap();
-    let (url, checkout) = (app.git(&["remote", "get-url", "origin"]), app.checkout());
+    let url = app.git(&["remote", "get-url", "origin"]);
+let checkout = app.checkout();
     writeln!(
         config,
         "[[repository]]\nurl = {url:?}\ncheckout = {checkout:?}"

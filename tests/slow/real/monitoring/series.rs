@@ -19,7 +19,8 @@ impl Samples {
     fn add(&mut self, name: &str, labels: &str, days: Range<f64>, value: impl Fn(f64) -> f64) {
         let labels = labels.replace('\'', "\"");
         for offset in ((days.start * DAY) as i64..(days.end * DAY) as i64).step_by(INTERVAL) {
-            let (value, at) = (value(offset as f64 / DAY), self.now + offset);
+            let value = value(offset as f64 / DAY);
+let at = self.now + offset;
             writeln!(self.text, "{name}{{{labels}}} {value} {at}").unwrap();
         }
     }

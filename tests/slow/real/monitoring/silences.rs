@@ -49,7 +49,8 @@ async fn a_silence_covers_the_alerts_that_were_shown_and_no_others() {
     fire(&api, labels("sdb")).await;
     fire(&api, json!({"alertname": "DiskFailing", "path": "/"})).await;
     let folder = world.folder.path();
-    let (config, kubeconfig) = (folder.join("real.toml"), folder.join("kubeconfig"));
+    let config = folder.join("real.toml");
+let kubeconfig = folder.join("kubeconfig");
     std::fs::write(&config, format!("[alertmanager]\nurl = '{}'\n", server.url)).unwrap();
     let arguments = ["--config", config.to_str().unwrap()];
     let screen = &mut Screen::with_kubeconfig(&arguments, folder, Some(&kubeconfig));
@@ -122,7 +123,8 @@ async fn transcript(api: &Alertmanager) -> Vec<Value> {
             body[field] = value.clone();
         }
         let (status, response) = api.request("POST", SILENCES, Some(&body)).await;
-        let (silences, alerts) = (api.list(SILENCES).await, api.list(ALERTS).await);
+        let silences = api.list(SILENCES).await;
+let alerts = api.list(ALERTS).await;
         let mut silences = silences.iter();
         let Some(stored) = silences.find(|one| one["id"] == response["silenceID"]) else {
             seen.push(json!([status, response]));

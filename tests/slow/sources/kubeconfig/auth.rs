@@ -46,10 +46,8 @@ impl KubeconfigFixture {
 #[tokio::test(flavor = "multi_thread")]
 async fn client_certificate_is_presented() {
     let fixture = KubeconfigFixture::shared();
-    let (servers, clients) = (
-        tls_proxy::Authority::new("servers"),
-        tls_proxy::Authority::new("clients"),
-    );
+    let servers = tls_proxy::Authority::new("servers");
+let clients = tls_proxy::Authority::new("clients");
     let port = fixture.start_proxy(&servers, Some(&clients), None).await;
     let (certificate, key) = clients.sign("lab-admin");
     std::fs::write(fixture.path("me.pem"), certificate.pem()).unwrap();
@@ -82,7 +80,8 @@ async fn expired_oidc_token_is_refreshed() {
         .start_proxy(&authority, None, Some(fresh.clone()))
         .await;
     let form_fields = Arc::new(Mutex::new(Vec::<(String, String)>::new()));
-    let (recorder, issued) = (form_fields.clone(), fresh.clone());
+    let recorder = form_fields.clone();
+let issued = fresh.clone();
     let provider = Router::new().route(
         "/token",
         post(async move |form: String| {

@@ -31,7 +31,8 @@ async fn proxy(protocol: Protocol) -> (String, mpsc::UnboundedReceiver<String>) 
     let (tx, rx) = mpsc::unbounded_channel();
     tokio::spawn(async move {
         while let Ok((client, _)) = listener.accept().await {
-            let (tx, protocol) = (tx.clone(), protocol.clone());
+            let tx = tx.clone();
+let protocol = protocol.clone();
             tokio::spawn(async move {
                 match protocol {
                     Protocol::Http => tunnel(client, tx).await,

@@ -59,7 +59,8 @@ pub(super) async fn doctor_at(
     setting: &str,
     options: &[&str],
 ) -> (i32, String) {
-    let (home, url) = (tempfile::tempdir().unwrap(), server.url());
+    let home = tempfile::tempdir().unwrap();
+let url = server.url();
     let kubeconfig = format!(
         "current-context: media/api:6443/me
 clusters: [{{name: c, cluster: {{server: '{url}'}}}}]

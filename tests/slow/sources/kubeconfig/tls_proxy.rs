@@ -90,7 +90,8 @@ pub async fn serve(authority: &Authority, clients: Option<&Authority>, service: 
     let port = listener.local_addr().unwrap().port();
     tokio::spawn(async move {
         while let Ok((stream, _)) = listener.accept().await {
-            let (acceptor, service) = (acceptor.clone(), TowerToHyperService::new(service.clone()));
+            let acceptor = acceptor.clone();
+let service = TowerToHyperService::new(service.clone());
             tokio::spawn(async move {
                 // The handshake fails if a required client certificate is missing.
                 if let Ok(stream) = acceptor.accept(stream).await {
@@ -121,7 +122,9 @@ pub fn auth_proxy(
         .build()
         .unwrap();
     Router::new().fallback_service(service_fn(move |request: Request| {
-        let (client, lab, admin) = (client.clone(), lab.clone(), admin.clone());
+        let client = client.clone();
+let lab = lab.clone();
+let admin = admin.clone();
         let authorization = request.headers().get(header::AUTHORIZATION);
         let shown = authorization.map(|shown| shown.to_str().unwrap().to_owned());
         let authorized = required_token

@@ -27,7 +27,8 @@ fn open(home: &Home) -> Screen {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn alerts_leave_and_return_with_their_context() {
-    let (home, server) = (Home::new(), MockServer::start(one_alert).await);
+    let home = Home::new();
+let server = MockServer::start(one_alert).await;
     home.configure(OFF, &(url(&server.url()) + "contexts = ['admin']"));
     let mut screen = open(&home);
     screen.wait("DiskFailing");
@@ -46,13 +47,15 @@ async fn alerts_leave_and_return_with_their_context() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_server_that_fails_is_shown_as_stale_until_it_recovers() {
-    let (home, is_down) = (Home::new(), Arc::new(AtomicBool::new(false)));
+    let home = Home::new();
+let is_down = Arc::new(AtomicBool::new(false));
     let fails = is_down.clone();
     let server = MockServer::start(move |request| match fails.load(Ordering::SeqCst) {
         true => Response::Status(503, String::new()),
         false => one_alert(request),
     });
-    let (server, hanging) = (server.await, MockServer::start(|_| Response::Hang).await);
+    let server = server.await;
+let hanging = MockServer::start(|_| Response::Hang).await;
     home.configure(&url(&hanging.url()), &url(&server.url()));
     let mut screen = open(&home);
     for expected in [

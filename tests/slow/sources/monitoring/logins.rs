@@ -45,7 +45,8 @@ async fn a_url_gets_only_its_own_credentials_below_its_prefix() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_cluster_token_is_sent_on_request_and_only_to_a_trusted_server() {
-    let (home, server) = (Home::new(), MockServer::start_tls(one_alert).await);
+    let home = Home::new();
+let server = MockServer::start_tls(one_alert).await;
     let section = url(&server.url()) + CLUSTER_TOKEN;
     home.configure(&section, OFF);
     let found = source(&home.report(&[]).await.0, "prometheus");
@@ -75,7 +76,8 @@ async fn the_cluster_token_is_sent_on_request_and_only_to_a_trusted_server() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_redirect_is_not_followed() {
-    let (home, target) = (Home::new(), MockServer::start(one_alert).await);
+    let home = Home::new();
+let target = MockServer::start(one_alert).await;
     let location = format!("{}/api/v2/alerts", target.url());
     let server = MockServer::start(move |_| Response::Redirect(location.clone())).await;
     home.configure(OFF, &(url(&server.url()) + TOKEN));
@@ -86,7 +88,8 @@ async fn a_redirect_is_not_followed() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_missing_secret_is_reported_and_nothing_is_sent() {
-    let (home, server) = (Home::new(), MockServer::start(one_alert).await);
+    let home = Home::new();
+let server = MockServer::start(one_alert).await;
     home.configure(
         OFF,
         &(url(&server.url()) + "token = { file = '~/missing' }"),
@@ -106,7 +109,8 @@ async fn a_missing_secret_is_reported_and_nothing_is_sent() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_context_with_a_client_certificate_is_told_that_it_has_no_token() {
-    let (home, server) = (Home::new(), MockServer::start_tls(one_alert).await);
+    let home = Home::new();
+let server = MockServer::start_tls(one_alert).await;
     let made = rcgen::generate_simple_self_signed(["admin".to_owned()]).unwrap();
     let write = |name: &str, text: &str| std::fs::write(home.path().join(name), text).unwrap();
     write("admin.crt", &made.cert.pem());

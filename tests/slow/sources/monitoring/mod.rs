@@ -20,7 +20,8 @@ struct Home {
 
 impl Home {
     fn new() -> Self {
-        let (lab, folder) = (shared_lab::without_faults(), tempfile::tempdir().unwrap());
+        let lab = shared_lab::without_faults();
+let folder = tempfile::tempdir().unwrap();
         lab.write_files(folder.path()).unwrap();
         std::fs::create_dir(folder.path().join("redbutton")).unwrap();
         Self { _lab: lab, folder }

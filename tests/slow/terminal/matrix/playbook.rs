@@ -53,10 +53,8 @@ fn missing() {
     // Git is the only program on this console's PATH.
     let path = std::env::var("PATH").unwrap();
     session.script("git", &format!("PATH='{path}'; exec git \"$@\""));
-    let (config, kubeconfig) = (
-        session.file_path("config.toml"),
-        session.file_path("kubeconfig"),
-    );
+    let config = session.file_path("config.toml");
+let kubeconfig = session.file_path("kubeconfig");
     let state = session.state.path();
     let mut command = program(
         &["--config", config.to_str().unwrap(), "overview", "-A"],

@@ -157,7 +157,8 @@ impl Subject {
             Pod => ("v1", "Pod", pod),
             Snapshot => {
                 let nth = usize::from(name != TWINS[0]);
-                let (pvc, class) = (Claim.location().2[nth], ["lvms-vg1", "truenas-nfs"][nth]);
+                let pvc = Claim.location().2[nth];
+let class = ["lvms-vg1", "truenas-nfs"][nth];
                 let spec = json!({"volumeSnapshotClassName": class, "source": {"persistentVolumeClaimName": pvc}});
                 ("snapshot.storage.k8s.io/v1", "VolumeSnapshot", spec)
             }
@@ -273,7 +274,8 @@ impl Subject {
             return session.runtime.block_on(tasks(session, id));
         }
         let object = session.get(&self.path(name)).unwrap_or_default();
-        let (meta, status) = (&object["metadata"], &object["status"]);
+        let meta = &object["metadata"];
+let status = &object["status"];
         let related = match self {
             CronJob => json!(session.list(JOBS).len()),
             ExternalSecret => meta["annotations"]["force-sync"].clone(),

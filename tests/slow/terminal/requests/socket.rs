@@ -17,7 +17,8 @@ fn send(socket: &Path, line: &str) -> (BufReader<UnixStream>, String) {
     let mut stream = UnixStream::connect(socket).unwrap();
     stream.set_read_timeout(Some(TIMEOUT)).unwrap();
     stream.write_all(format!("{line}\n").as_bytes()).unwrap();
-    let (mut connection, mut answer) = (BufReader::new(stream), String::new());
+    let mut connection = BufReader::new(stream);
+let mut answer = String::new();
     connection.read_line(&mut answer).unwrap();
     (connection, answer)
 }

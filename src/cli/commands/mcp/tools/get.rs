@@ -107,10 +107,8 @@ async fn list(
 
 /// Adds the backup status to the state of each bound PVC.
 fn add_backups(call: &Call<'_>, rows: &mut [(ObjectRef, String)]) {
-    let (inventory, max_age_days) = (
-        &call.snapshot.inventory,
-        call.ctx.profile.backup_max_age_days,
-    );
+    let inventory = &call.snapshot.inventory;
+let max_age_days = call.ctx.profile.backup_max_age_days;
     let backups = Backups::new(inventory, max_age_days, call.snapshot.now);
     for (object, state) in rows {
         let pvc = inventory.claims.get(&object.key);
@@ -223,7 +221,8 @@ fn of_proxmox(inventory: &Inventory, kind: &str) -> Option<Listing> {
     if !is_proxmox_kind(kind) {
         return None;
     }
-    let (mut rows, mut gaps) = (Vec::new(), Vec::new());
+    let mut rows = Vec::new();
+let mut gaps = Vec::new();
     for (installation, state) in inventory.proxmox.iter() {
         let guests = state.guests.iter().map(|guest| {
             let state = format!("{} {} on {}", guest.name, guest.status, guest.node);

@@ -48,7 +48,8 @@ impl ReadTool for Timeline {
         if let Some(only) = &only {
             changes.retain(|change| concerns(inventory, &change.object, only));
         }
-        let (count, now) = (counted(changes.len(), "change"), call.snapshot.now);
+        let count = counted(changes.len(), "change");
+let now = call.snapshot.now;
         let mut lines = vec![format!("{count} until {now:.0}")];
         let unread = call.snapshot.unread_if_expected(&[Kind::Event]);
         lines.extend(unread.map(|reason| format!("Not read: {reason}")));

@@ -127,7 +127,9 @@ impl Logs {
     /// Formats one log. It is masked before it is searched, so that no search finds a secret.
     fn section(&self, logs: &LogBook, key: &LogKey, tail: usize) -> String {
         let run = if key.previous { ", previous run" } else { "" };
-        let (namespace, pod, container) = (&key.namespace, &key.pod, &key.container);
+        let namespace = &key.namespace;
+let pod = &key.pod;
+let container = &key.container;
         let title = format!("== pod/{namespace}/{pod}, container {container}{run}");
         let text = match logs.at(key).unwrap_or(Err("not collected")) {
             Ok(text) => text,
@@ -150,7 +152,8 @@ impl Logs {
         } else {
             ""
         };
-        let (count, total) = (shown.len(), counted(lines.len(), noun));
+        let count = shown.len();
+let total = counted(lines.len(), noun);
         format!(
             "{title}: the last {count} of {total}{older}\n{}",
             shown.join("\n")

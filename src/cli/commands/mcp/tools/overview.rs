@@ -39,9 +39,11 @@ impl ReadTool for Overview {
 pub(super) async fn report(call: &mut Call<'_>, depth: Depth<'_>) -> String {
     let runbooks = call.runbooks().await;
     let scan = investigate::scan(&call.ctx, &mut call.snapshot, &runbooks, depth).await;
-    let (ctx, snapshot) = (&call.ctx, &call.snapshot);
+    let ctx = &call.ctx;
+let snapshot = &call.snapshot;
     let alerts = Alerts::link(&snapshot.inventory, &scan.incidents);
-    let (alerts, only) = (alerts.as_ref(), ctx.globals.namespace.as_deref());
+    let alerts = alerts.as_ref();
+let only = ctx.globals.namespace.as_deref();
     let incidents = collect::selected(&snapshot.inventory, &scan, alerts, only);
     let text = print::text(&collect::report(snapshot, ctx, &scan, &incidents, alerts));
     // a client has no flags
@@ -61,8 +63,10 @@ impl ReadTool for Policy {
         as missing limits, plaintext secrets and data without a backup. The worst findings come first.";
 
     async fn run(self, call: &mut Call<'_>) -> Result<String, ToolError> {
-        let (namespace, snapshot) = (call.select(self.namespace)?, &call.snapshot);
-        let (inventory, reader) = (snapshot.inventory.clone(), snapshot.reader());
+        let namespace = call.select(self.namespace)?;
+let snapshot = &call.snapshot;
+        let inventory = snapshot.inventory.clone();
+let reader = snapshot.reader();
         Ok(policy::text(&Located {
             judgement: evaluate(&call.ctx, inventory, reader, namespace, snapshot.now).await,
             sources: Vec::new(),

@@ -48,7 +48,8 @@ impl ReadTool for ProposeFix {
         let proposal = match (self.cause.as_deref(), &self.values[..]) {
             (cause, []) => for_cause(call, &fixer, &object, cause).await?,
             (None, values) => {
-                let (inventory, reason) = (&call.snapshot.inventory, "The values were given.");
+                let inventory = &call.snapshot.inventory;
+let reason = "The values were given.";
                 let proposal = fixer.propose_values(inventory, &object, values, reason);
                 let advice = "Compare the paths and values with the manifest that `get` returns.";
                 proposal.await.map_err(|err| ToolError::new(err, advice))?
@@ -107,10 +108,8 @@ async fn for_cause(
             "Name one of them as `cause`, or leave it out.",
         ));
     };
-    let (cause, runbooks) = (
-        FixSubject::Cause(diagnosis.into(), index),
-        call.runbooks().await,
-    );
+    let cause = FixSubject::Cause(diagnosis.into(), index);
+let runbooks = call.runbooks().await;
     let snapshot = &call.snapshot;
     let proposal = fixer.propose(&snapshot.inventory, &runbooks, &cause, snapshot.now);
     proposal

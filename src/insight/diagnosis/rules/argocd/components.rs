@@ -47,7 +47,8 @@ pub(crate) fn server(cx: &mut Context<'_>) {
             ]);
             cx.findings.add(finding);
         }
-        let (cause, before) = (causes::ARGOCD_REPO_SERVER_DOWN, cx.findings.mark());
+        let cause = causes::ARGOCD_REPO_SERVER_DOWN;
+let before = cx.findings.mark();
         if server.ready == 0 {
             cx.support(cause, &[workloads::counts(&server)]);
         }
@@ -58,7 +59,8 @@ pub(crate) fn server(cx: &mut Context<'_>) {
         }
         for running in workloads::pods_of(cx, &server) {
             oom_killed(cx, &running);
-            let (namespace, name) = (running.meta.namespace(), running.meta.name());
+            let namespace = running.meta.namespace();
+let name = running.meta.name();
             for (key, _) in cx.case.logs.of_pod(namespace, name) {
                 controller_logs::quote(cx, "log:argocd", key);
             }

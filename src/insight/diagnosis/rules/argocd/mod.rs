@@ -47,7 +47,8 @@ pub(crate) fn examine(cx: &mut Context<'_>, app: &Arc<App>) -> bool {
         return true;
     }
     let mut failing = false;
-    let (inventory, conditions) = (cx.inventory(), app.conditions.iter());
+    let inventory = cx.inventory();
+let conditions = app.conditions.iter();
     for condition in conditions.filter(|condition| {
         !is_false_alarm(inventory, app, condition)
             && !sync::is_outdated(app, condition)
@@ -192,7 +193,8 @@ fn deletion(cx: &mut Context<'_>, app: &App, object: &ObjectRef) -> bool {
 /// Checks the managed resources that Argo CD reports as unhealthy. Returns whether one is failing, and
 /// whether they have all recovered without Argo CD having noticed yet.
 fn resources(cx: &mut Context<'_>, app: &Arc<App>) -> (bool, bool) {
-    let (mut failing, mut outdated) = (false, false);
+    let mut failing = false;
+let mut outdated = false;
     let mut suspects: Vec<&AppResource> = app
         .resources
         .iter()
@@ -369,7 +371,8 @@ fn check_stalled(cx: &mut Context<'_>, app: &App, object: &ObjectRef) -> bool {
 
 /// Examines the PVCs that were deleted while in use. Returns whether there is one.
 fn terminating_pvcs(cx: &mut Context<'_>, app: &App) -> bool {
-    let (inventory, mut is_any) = (cx.inventory(), false);
+    let inventory = cx.inventory();
+let mut is_any = false;
     for resource in app
         .resources
         .iter()

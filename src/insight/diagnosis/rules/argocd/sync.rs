@@ -173,7 +173,8 @@ fn hook_is_stuck(
     } else {
         confidence::SUPPORTED
     };
-    let (cause, waiting) = (causes::SYNC_HOOK_FAILED, message(object, op).evidence());
+    let cause = causes::SYNC_HOOK_FAILED;
+let waiting = message(object, op).evidence();
     let values = Comparison::absent(waiting.clone(), &cx.inventory().exists(hook));
     cx.confirm(values, cause, hook, confidence, vec![waiting], &facts);
     true
@@ -218,10 +219,8 @@ fn hook(
         confidence::SUPPORTED
     };
     let facts = [("hook", &*result.name), ("phase", &result.hook)];
-    let (cause, evidence) = (
-        causes::SYNC_HOOK_FAILED,
-        vec![message(object, op).evidence()],
-    );
+    let cause = causes::SYNC_HOOK_FAILED;
+let evidence = vec![message(object, op).evidence()];
     cx.confirm(values, cause, &reference, level, evidence, &facts);
     cx.explain(|found| found.cause == cause, before, confidence::POSSIBLE);
     true

@@ -38,7 +38,8 @@ const MAX_FOLLOWED: usize = 24;
 /// Looks behind the findings about a failing subject. If nothing explains the failure, reports what
 /// is known about it.
 pub(crate) fn subject(cx: &mut Context<'_>, object: &Object) {
-    let (mut mark, mut followed) = (Mark::START, BTreeSet::new());
+    let mut mark = Mark::START;
+let mut followed = BTreeSet::new();
     while cx.findings.has_since(mark) && followed.len() < MAX_FOLLOWED {
         // Replicas fail in the same way.
         let is_new = |found: &&Finding| {

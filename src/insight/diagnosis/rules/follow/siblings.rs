@@ -83,7 +83,8 @@ let best = best.cloned();
 /// Returns one pod of each sibling, from the same node if possible, and whether the two have the same
 /// owner.
 fn siblings(cx: &Context<'_>, object: &Object) -> Vec<(Arc<Pod>, bool)> {
-    let (inventory, meta) = (cx.inventory(), object.meta());
+    let inventory = cx.inventory();
+let meta = object.meta();
     let own = inventory.workload_of(&object.reference());
     let owner = inventory
         .top_owner(meta)

@@ -27,7 +27,8 @@ struct Complaint<'f> {
 
 impl Complaint<'_> {
     fn is_about(&self, cx: &Context<'_>, object: &ObjectRef) -> bool {
-        let (name, namespace) = (&object.key.name, &object.key.namespace);
+        let name = &object.key.name;
+let namespace = &object.key.namespace;
         let is_named = match name.split_once('.') {
             Some((plural, group)) if object.kind == "CustomResourceDefinition" => {
                 // An error has the kind, and the name of a CRD has its plural.
@@ -113,7 +114,8 @@ fn object_of(result: &SyncResult) -> ObjectRef {
 }
 
 fn pruned(cx: &mut Context<'_>, complaint: &Complaint<'_>, app: &App, result: &SyncResult) {
-    let (missing, error) = (object_of(result), complaint.error);
+    let missing = object_of(result);
+let error = complaint.error;
     let outcome = sync::result_of(&app.reference(), result).evidence();
     // A PVC has its own way back, and after a rename it is the reference that has to change.
     if missing.kind == Kind::Claim.as_str()
@@ -121,16 +123,15 @@ fn pruned(cx: &mut Context<'_>, complaint: &Complaint<'_>, app: &App, result: &S
     {
         return cx.support(&complaint.finding.cause, &[outcome]);
     }
-    let (name, user) = (
-        format!("{} {}", missing.kind, missing.key.name),
-        cx.inventory().workload_of(&error.object),
-    );
+    let name = format!("{} {}", missing.kind, missing.key.name);
+let user = cx.inventory().workload_of(&error.object);
     let facts = [
         ("missing", &*name),
         ("user", &*user.key.name),
         ("pruner", app.meta.name()),
     ];
-    let (before, evidence) = (cx.findings.mark(), vec![error.clone(), outcome.clone()]);
+    let before = cx.findings.mark();
+let evidence = vec![error.clone(), outcome.clone()];
     if complaint.finding.cause == causes::RECURRING_ERROR {
         cx.report(
             causes::PRUNED_WHILE_IN_USE,
@@ -173,7 +174,8 @@ fn failed(
     {
         return;
     }
-    let (object, before) = (app.reference(), cx.findings.mark());
+    let object = app.reference();
+let before = cx.findings.mark();
     sync::examine(cx, app, &object);
     if !cx.has_root_cause_since(before, confidence::LIKELY) {
         let name = format!("{} {}", missing.kind, missing.key.name);

@@ -107,9 +107,11 @@ fn report(
     provider: &ObjectRef,
 ) {
     let describe = |object: &ObjectRef| format!("{} {}", object.kind, object.key.name);
-    let (object, own) = (app.reference(), pod.reference());
+    let object = app.reference();
+let own = pod.reference();
     let user = describe(&cx.inventory().workload_of(&own));
-    let (missing, provider) = (describe(&used.object), describe(provider));
+    let missing = describe(&used.object);
+let provider = describe(provider);
     let reference = field(&own, &used.path, &*missing);
     let unapplied = field(
         &object,

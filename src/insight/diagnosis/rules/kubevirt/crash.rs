@@ -24,7 +24,8 @@ const MAX_EVENTS: usize = 3;
 
 /// Reports a VMI that has failed, or a VM in a crash loop. Returns whether it is either.
 pub(super) fn examine(cx: &mut Context<'_>, key: &Key) -> bool {
-    let (vm, vmi) = (cx.inventory().vms.get(key), cx.inventory().vmis.get(key));
+    let vm = cx.inventory().vms.get(key);
+let vmi = cx.inventory().vmis.get(key);
     let failed = vmi.filter(|vmi| vmi.phase == "Failed" && vmi.meta.deleting.is_none());
     let is_halted = vm.is_some_and(|vm| RunStrategy::of(vm) == Some(RunStrategy::Halted));
     let is_looping = vm.is_some_and(|vm| is_looping(cx, vm, vmi.map(|vmi| &**vmi)));

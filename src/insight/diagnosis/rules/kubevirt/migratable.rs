@@ -56,7 +56,8 @@ pub(crate) fn examine(cx: &mut Context<'_>, vmi: &Arc<Vmi>, object: &ObjectRef) 
 
 /// KubeVirt reports one obstacle at a time; this finds the others in the VMI's spec.
 fn more_reasons(cx: &mut Context<'_>, vmi: &Vmi, condition: &Evidence) {
-    let (inventory, object) = (cx.inventory(), &condition.object);
+    let inventory = cx.inventory();
+let object = &condition.object;
     let mut obstacle = |cause: &str, level: f64, evidence: Evidence, fact: (&str, &str)| {
         let values = Comparison::against(Some(condition), &evidence);
         cx.confirm(values, cause, object, level, vec![evidence], &[fact]);
@@ -64,10 +65,8 @@ fn more_reasons(cx: &mut Context<'_>, vmi: &Vmi, condition: &Evidence) {
     for disk in &vmi.spec.disks {
         if let DiskSource::Host(file) = &disk.source {
             let path = format!("spec.volumes[{}].hostDisk.path", disk.name);
-            let (cause, evidence) = (
-                causes::NOT_MIGRATABLE_HOSTDISK,
-                field(object, &path, &**file),
-            );
+            let cause = causes::NOT_MIGRATABLE_HOSTDISK;
+let evidence = field(object, &path, &**file);
             obstacle(cause, confidence::LIKELY, evidence, ("disk", &disk.name));
         } else if let Some(name) = disk.source.claim()
             && let Some(claim) = inventory.claims.find(vmi.meta.namespace(), name)

@@ -103,7 +103,8 @@ pub(crate) fn is_obsolete(cx: &Context<'_>, vmi: &Vmi, event: &Event) -> bool {
 /// Examines one migration. Returns whether it has a fault.
 pub(crate) fn examine(cx: &mut Context<'_>, migration: &Migration) -> bool {
     let object = migration.reference();
-    let (name, phase) = (object.short(), &*migration.phase);
+    let name = object.short();
+let phase = &*migration.phase;
     if phase == "Succeeded" {
         cx.pass(format!("{name} has succeeded"), phase);
         return false;
@@ -201,7 +202,8 @@ fn failures(cx: &mut Context<'_>, vmi: &Vmi, attempts: &[&Migration]) -> bool {
     if cx.has_root_cause_since(before, confidence::LIKELY) {
         cx.support_since(before, evidence.swap_remove(0));
     } else {
-        let (cause, facts) = (causes::VM_MIGRATION_FAILED, [("failures", &*summary)]);
+        let cause = causes::VM_MIGRATION_FAILED;
+let facts = [("failures", &*summary)];
         cx.report(cause, &object, confidence::SUPPORTED, evidence, &facts);
     }
     true
@@ -217,7 +219,8 @@ fn evacuation(cx: &mut Context<'_>, vmi: &Vmi) -> bool {
     if !is_leaving(vmi) {
         return false;
     }
-    let (inventory, object) = (cx.inventory(), vmi.reference());
+    let inventory = cx.inventory();
+let object = vmi.reference();
     let requested = vmi.conditions.as_slice().condition("EvictionRequested");
     let since = requested.and_then(|condition| condition.since.time());
     let is_late = since.is_some_and(|since| cx.is_older_than(since, EVACUATION_GRACE));
@@ -231,7 +234,8 @@ fn evacuation(cx: &mut Context<'_>, vmi: &Vmi) -> bool {
         // KubeVirt migrates only a few VMs at a time.
         let mut migrations = inventory.migrations.iter();
         let fault = is_late && migrations.all(|migration| migration.has_ended());
-        let (cause, level) = (causes::VM_EVACUATION_NOT_STARTED, confidence::SUPPORTED);
+        let cause = causes::VM_EVACUATION_NOT_STARTED;
+let level = confidence::SUPPORTED;
         return cx.report_or_note(fault, cause, &object, level, evidence, &facts);
     }
     cx.fail(
@@ -244,7 +248,8 @@ fn evacuation(cx: &mut Context<'_>, vmi: &Vmi) -> bool {
         .nodes
         .find("", &vmi.node)
         .is_some_and(|node| node.unschedulable && !node_update::is_on_time(node, cx.case.now));
-    let (cause, level) = (causes::VM_EVACUATION_EXTERNAL, confidence::STRONG);
+    let cause = causes::VM_EVACUATION_EXTERNAL;
+let level = confidence::STRONG;
     let fault = is_late || holds_up_drain;
     cx.report_or_note(fault, cause, &object, level, evidence, &facts)
 }
@@ -289,10 +294,8 @@ pub(crate) fn unschedulable_target(cx: &mut Context<'_>, vmi: &Vmi, target: &Pod
         (!labels.is_empty()).then(|| field(&object, "spec.nodeSelector", labels.join(", "))),
     );
     cx.fail("the migration's target pod cannot be scheduled", "");
-    let (cause, facts) = (
-        causes::MIGRATION_TARGET_UNSCHEDULABLE,
-        [("reasons", &*reasons.join(", "))],
-    );
+    let cause = causes::MIGRATION_TARGET_UNSCHEDULABLE;
+let facts = [("reasons", &*reasons.join(", "))];
     cx.confirm(
         values,
         cause,

@@ -57,7 +57,8 @@ pub(crate) fn examine(cx: &mut Context<'_>) {
         let Some((failure, (old, new))) = first.zip(first.and_then(change)) else {
             continue;
         };
-        let (object, before) = (vm.reference(), cx.findings.mark());
+        let object = vm.reference();
+let before = cx.findings.mark();
         let text = format!("{} → {}", old.quote, new.quote);
         let mut evidence = vec![conditions::signal(&object, condition).evidence()];
         evidence.extend(failure.evidence.first().cloned());
@@ -118,7 +119,8 @@ fn lowered_memory(
     launcher: &Pod,
 ) -> Option<(Evidence, Evidence)> {
     let declared = || Some(inventory.declared_vm_size(vm)?.memory);
-    let (old, new) = (vmi.requested_memory, vm.pod_memory.or_else(declared)?);
+    let old = vmi.requested_memory;
+let new = vm.pod_memory.or_else(declared)?;
     let request = new + memory::of_launcher(inventory, launcher)?.overhead;
     let mut nodes = filters::eligible_nodes(inventory, launcher);
     let fits = nodes.any(|node| filters::free(inventory, node, "memory") >= request);

@@ -33,7 +33,9 @@ const START_GRACE: i64 = 300;
 
 /// Examines a VM. Returns whether it has a fault.
 pub(crate) fn examine_vm(cx: &mut Context<'_>, vm: &Arc<Vm>) -> bool {
-    let (object, key, before) = (vm.reference(), &vm.meta.key, cx.findings.mark());
+    let object = vm.reference();
+let key = &vm.meta.key;
+let before = cx.findings.mark();
     let is_stopped = vm.status == "Stopped" && vm.run_strategy != "Always";
     let is_off =
         (is_stopped || vm.run_strategy == "Halted") && !vm.conditions.as_slice().holds("Failure");
@@ -66,7 +68,8 @@ pub(crate) fn examine_vm(cx: &mut Context<'_>, vm: &Arc<Vm>) -> bool {
 
 /// Records whether a VM is in its desired state. One that is on its way there does not pass.
 fn check_state(cx: &mut Context<'_>, vm: &Vm, fault: bool) {
-    let (key, status) = (&vm.meta.key, &*vm.status);
+    let key = &vm.meta.key;
+let status = &*vm.status;
     let has_arrived = match status {
         "Running" | "Migrating" => true,
         "Paused" => !fault,
@@ -85,7 +88,8 @@ fn quote_complaint(cx: &mut Context<'_>, vm: &Vm) {
     if let Some(condition) = vm.complaints().find(|own| own.kind != "Ready") {
         let object = vm.reference();
         let evidence = vec![conditions::signal(&object, condition).evidence()];
-        let (cause, facts) = (causes::UNEXPLAINED, [("message", &*condition.message)]);
+        let cause = causes::UNEXPLAINED;
+let facts = [("message", &*condition.message)];
         cx.report(cause, &object, confidence::WEAK, evidence, &facts);
     }
 }
@@ -116,7 +120,8 @@ fn volumes<'a>(cx: &mut Context<'_>, vm: &Key, names: impl Iterator<Item = &'a T
 /// Reports the disks of a pending VMI whose PVC is known to be absent, and that no DataVolume will
 /// create.
 fn missing_pvcs(cx: &mut Context<'_>, vmi: &Vmi) {
-    let (inventory, object) = (cx.inventory(), vmi.reference());
+    let inventory = cx.inventory();
+let object = vmi.reference();
     let vm = inventory.vms.get(&vmi.meta.key);
     for disk in &vmi.spec.disks {
         let Some(name) = disk.source.claim() else {
@@ -144,7 +149,8 @@ fn missing_pvcs(cx: &mut Context<'_>, vmi: &Vmi) {
 
 /// Examines a VMI. Returns whether it has a fault.
 pub(crate) fn examine_vmi(cx: &mut Context<'_>, vmi: &Arc<Vmi>) -> bool {
-    let (object, key) = (vmi.reference(), &vmi.meta.key);
+    let object = vmi.reference();
+let key = &vmi.meta.key;
     let before = cx.findings.mark();
     let mut fault = crash::examine(cx, key);
     if vmi.phase == "Succeeded" || vmi.meta.deleting.is_some() {

@@ -65,7 +65,8 @@ pub(crate) fn is_bypassed(
         &description,
     );
     let facts = [("settings", &*description), ("host", host)];
-    let (values, cause) = (Comparison::between(need, setting), causes::POD_DNS_SETTINGS);
+    let values = Comparison::between(need, setting);
+let cause = causes::POD_DNS_SETTINGS;
     cx.confirm(
         values,
         cause,

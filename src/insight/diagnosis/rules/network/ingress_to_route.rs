@@ -101,10 +101,8 @@ fn events(cx: &Context<'_>, ingress: &Ingress) -> Vec<Evidence> {
 /// Reports the paths of an Ingress that have no Route. `is_due` is whether its backends are in order
 /// and its certificate has had time to be issued. Returns whether there is a fault.
 pub(super) fn examine(cx: &mut Context<'_>, ingress: &Ingress, is_due: bool) -> bool {
-    let (object, namespace) = (
-        Kind::Ingress.at(&ingress.meta.key),
-        ingress.meta.namespace(),
-    );
+    let object = Kind::Ingress.at(&ingress.meta.key);
+let namespace = ingress.meta.namespace();
     let mut routes = cx.inventory().list_of("Route", namespace).found();
     if let Some(routes) = &mut routes {
         routes.retain(|route| {
@@ -196,7 +194,8 @@ fn outside_the_rule<'a>(
     let Some((_, name)) = ingress.tls.iter().find(|(hosts, _)| hosts.contains(host)) else {
         return is_lost.then_some(Obstacle::Unknown);
     };
-    let (inventory, key) = (cx.inventory(), Key::new(ingress.meta.namespace(), name));
+    let inventory = cx.inventory();
+let key = Key::new(ingress.meta.namespace(), name);
     if name.is_empty() {
         return Some(Obstacle::UnnamedSecret);
     }
@@ -228,7 +227,8 @@ fn report(
         obstacles.iter().map(|obstacle| obstacle.describe()).unzip();
     reasons.retain(|reason| !reason.is_empty());
     let paths: Vec<&str> = lost.iter().map(|(path, _)| &**path).collect();
-    let (paths, reasons) = (join_truncated(&paths, MAX_NAMED), reasons.join("; "));
+    let paths = join_truncated(&paths, MAX_NAMED);
+let reasons = reasons.join("; ");
     let secrets: Vec<&str> = obstacles.iter().filter_map(|own| own.secret()).collect();
 
     let mut evidence = events(cx, ingress);

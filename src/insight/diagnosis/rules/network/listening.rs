@@ -19,7 +19,8 @@ pub(crate) fn examine(
     port: &ServicePort,
     pod: &Pod,
 ) -> bool {
-    let (target, containers) = (ports::target(port), &pod.spec.containers);
+    let target = ports::target(port);
+let containers = &pod.spec.containers;
     let serving = containers.iter().find_map(|container| {
         let number = ports::number(container, &target)?;
         let declares = container.ports.iter().any(|own| own.container == number);

@@ -39,10 +39,8 @@ pub(crate) fn blocks(
     let Some((policy, inbound, port)) = blocking(cx, client, service, port) else {
         return false;
     };
-    let (client, to) = (
-        name_of(cx, client),
-        format!("{}:{port}", service.meta.name()),
-    );
+    let client = name_of(cx, client);
+let to = format!("{}:{port}", service.meta.name());
     report(cx, &policy, inbound, &client, &to, need, confidence);
     true
 }
@@ -79,7 +77,9 @@ pub(crate) fn before_webhook(cx: &mut Context<'_>, service: &Service, timeout: &
 if policies.iter().any(allows) {
         return;
     }
-    let (before, client, to) = (cx.findings.mark(), "the API server", service.meta.name());
+    let before = cx.findings.mark();
+let client = "the API server";
+let to = service.meta.name();
     report(
         cx,
         policy,
@@ -116,7 +116,8 @@ if policies.iter().any(allows) {
         return false;
     }
     let to = format!("cluster DNS (port {})", ports[0]);
-    let (client, need) = (name_of(cx, pod), signal.evidence());
+    let client = name_of(cx, pod);
+let need = signal.evidence();
     report(cx, policy, false, &client, &to, need, confidence::CERTAIN);
     true
 }
@@ -257,7 +258,8 @@ pub(super) fn report(
     need: Evidence,
     confidence: f64,
 ) {
-    let (key, cause) = (&policy.meta.key, causes::NETWORK_POLICY_BLOCKS);
+    let key = &policy.meta.key;
+let cause = causes::NETWORK_POLICY_BLOCKS;
     let object = Kind::NetworkPolicy.at(key);
     let direction = if inbound { "ingress" } else { "egress" };
     let gap = format!("no rule allows {client} to {destination}");
@@ -328,10 +330,8 @@ if !is_exposed && super::routes::leading_to(cx, service).is_none() {
     if may_be_overruled(cx) {
         return false;
     }
-    let (object, target) = (
-        Kind::NetworkPolicy.at(&policy.meta.key),
-        ports::target(port),
-    );
+    let object = Kind::NetworkPolicy.at(&policy.meta.key);
+let target = ports::target(port);
     let evidence = vec![
         field(
             &service.reference(),

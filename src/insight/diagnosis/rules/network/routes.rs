@@ -129,7 +129,8 @@ fn service_in(reference: &Value, own: &str) -> Option<Key> {
 
 /// Returns the first object that forwards to a Service, as evidence.
 pub(crate) fn leading_to(cx: &Context<'_>, service: &Service) -> Option<Evidence> {
-    let (inventory, namespace) = (cx.inventory(), service.meta.namespace());
+    let inventory = cx.inventory();
+let namespace = service.meta.namespace();
     let ingresses = inventory.ingresses.in_namespace(namespace);
     let ingresses =
         ingresses.map(|ingress| (Kind::Ingress.at(&ingress.meta.key), of_ingress(ingress)));
@@ -187,8 +188,9 @@ fn targets(cx: &mut Context<'_>, object: &ObjectRef, targets: &[PortReference]) 
         let Some(found) = service.found() else {
             continue;
         };
-        let (Key { name, .. }, port, ports) =
-            (&target.service, &target.port, describe_ports(found));
+        let Key { name, .. } = &target.service;
+let port = &target.port;
+let ports = describe_ports(found);
         if !has_port(cx, found, port, object.kind == "Route") {
             let evidence = vec![
                 field(object, &target.path, format!("{name}:{port}")),
@@ -199,7 +201,8 @@ fn targets(cx: &mut Context<'_>, object: &ObjectRef, targets: &[PortReference]) 
                 &ports,
             );
             let facts = [("service", &**name), ("port", &**port), ("ports", &*ports)];
-            let (cause, confidence) = (causes::BACKEND_PORT_MISSING, Some(confidence::CERTAIN));
+            let cause = causes::BACKEND_PORT_MISSING;
+let confidence = Some(confidence::CERTAIN);
             failing |= report_pair(cx, cause, object, confidence, evidence, &facts);
             continue;
         }
@@ -310,10 +313,12 @@ let Some(name) = parent["name"].as_str() else {
             .is_some()
         {
             cx.fail(format!("Gateway {} does not exist", gateway.key), "");
-            let (object, name) = (route.reference(), gateway.key.to_string());
+            let object = route.reference();
+let name = gateway.key.to_string();
             let parent = field(&object, "spec.parentRefs", &name);
             let values = Comparison::absent(parent, &Lookup::<()>::Absent);
-            let (cause, facts) = (causes::GATEWAY_MISSING, [("gateway", &*name)]);
+            let cause = causes::GATEWAY_MISSING;
+let facts = [("gateway", &*name)];
             cx.confirm(
                 values,
                 cause,
@@ -347,16 +352,15 @@ fn missing_class(cx: &mut Context<'_>, ingress: &Ingress, object: &ObjectRef) ->
         cx.fail(format!("IngressClass {} does not exist", ingress.class), "");
         let class = field(object, "spec.ingressClassName", &*ingress.class);
         let values = Comparison::absent(class, &Lookup::<()>::Absent);
-        let (cause, confidence) = (causes::INGRESS_CLASS_MISSING, confidence::CERTAIN);
+        let cause = causes::INGRESS_CLASS_MISSING;
+let confidence = confidence::CERTAIN;
         cx.confirm(values, cause, object, confidence, Vec::new(), &facts);
         return true;
     }
     // OpenShift's router and Traefik also serve an Ingress that has no class.
     let takes_any = |class: &Arc<Custom>| {
-        let (name, is_default) = (
-            class.meta.name(),
-            class.meta.annotations.is(DEFAULT, "true"),
-        );
+        let name = class.meta.name();
+let is_default = class.meta.annotations.is(DEFAULT, "true");
         is_default || name.starts_with("openshift") || name.contains("traefik")
     };
     let is_ignored = ingress.class.is_empty()

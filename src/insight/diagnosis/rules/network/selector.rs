@@ -64,7 +64,8 @@ pub(crate) fn without_pods(cx: &mut Context<'_>, service: &Service) -> bool {
         selector.clone(),
     );
     let usage = usage::of(cx, service);
-    let (object, used) = (service.reference(), usage.is_used());
+    let object = service.reference();
+let used = usage.is_used();
     let mut evidence = vec![field(&object, "spec.selector", selector.clone())];
     let Some(intended) = intended_workloads(cx, service).pop() else {
         let needed = usage.error_line.is_some() || usage.route.is_some();
@@ -103,11 +104,9 @@ pub(crate) fn without_pods(cx: &mut Context<'_>, service: &Service) -> bool {
             )
         })
         .collect();
-    let (wanted, actual, backend) = (
-        wanted.join(","),
-        actual.join(","),
-        intended.reference().short(),
-    );
+    let wanted = wanted.join(",");
+let actual = actual.join(",");
+let backend = intended.reference().short();
     let facts = [
         ("selector", &*selector),
         ("wanted", &*wanted),
@@ -155,10 +154,8 @@ pub(crate) fn without_pods(cx: &mut Context<'_>, service: &Service) -> bool {
         confidence::STRONG
     };
     let fault = intended.desired > 0 && (same_name || used || unserved || mistyped);
-    let (cause, confidence) = (
-        causes::SERVICE_SELECTOR_MISMATCH,
-        fault.then_some(confidence),
-    );
+    let cause = causes::SERVICE_SELECTOR_MISMATCH;
+let confidence = fault.then_some(confidence);
     report_pair(cx, cause, &object, confidence, evidence, &facts)
 }
 
@@ -198,10 +195,8 @@ pub(crate) fn selects_others(
     let differs = !is_selected(own)
         || program(own) != program(other)
         || serves(own, service) != serves(other, service);
-    let (object, selector) = (
-        service.reference(),
-        service::format_selector(&service.selector),
-    );
+    let object = service.reference();
+let selector = service::format_selector(&service.selector);
     let labels = |workload: &Workload| {
         let labels = service::format_selector(&workload.template_labels);
         field(
@@ -212,7 +207,8 @@ pub(crate) fn selects_others(
     };
     let declared = field(&object, "spec.selector", &selector);
     let evidence = vec![declared, labels(other), labels(own), error.evidence()];
-    let (own, other) = (own.reference().short(), other.reference().short());
+    let own = own.reference().short();
+let other = other.reference().short();
     let facts = [
         ("selector", &*selector),
         ("backend", &*own),
@@ -267,7 +263,8 @@ pub(crate) fn intended_workloads(cx: &Context<'_>, service: &Service) -> Vec<Arc
                 },
             )
         });
-        let (near, all) = (near.count(), service.selector.iter().count());
+        let near = near.count();
+let all = service.selector.iter().count();
         let same_name = workload.meta.name() == name;
         let related = similar::extends(name, workload.meta.name());
         let close = equal + near == all || equal > 0 && equal + 1 == all;

@@ -66,7 +66,8 @@ fn declared<'p>(pod: &'p Pod, target: &'p str) -> impl Iterator<Item = &'p Port>
 }
 
 fn wrong_protocol(cx: &mut Context<'_>, service: &Service, port: &ServicePort, pod: &Pod) -> bool {
-    let (target, wanted) = (ports::target(port), ports::protocol(&port.protocol));
+    let target = ports::target(port);
+let wanted = ports::protocol(&port.protocol);
     let Some(served) = declared(pod, &target).next() else {
         return false;
     };
@@ -199,10 +200,8 @@ fn undeclared(
         ("actual", &*actual),
         (&*unserved_port(port.port), &*target),
     ];
-    let (cause, confidence) = (
-        causes::SERVICE_TARGET_PORT_MISMATCH,
-        fault.then_some(confidence),
-    );
+    let cause = causes::SERVICE_TARGET_PORT_MISMATCH;
+let confidence = fault.then_some(confidence);
     report_pair(cx, cause, &object, confidence, evidence, &facts)
 }
 

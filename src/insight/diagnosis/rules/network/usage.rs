@@ -84,8 +84,10 @@ pub(crate) fn of(cx: &mut Context<'_>, service: &Service) -> Usage {
 
 /// Returns the newest error line in which a pod that is not behind the Service fails to reach it.
 fn client_error_line(cx: &Context<'_>, service: &Service) -> Option<Evidence> {
-    let (namespace, name) = (service.meta.namespace(), service.meta.name());
-    let (named, addressed) = (cx.mentions(name), cx.mentions(&service.cluster_ip));
+    let namespace = service.meta.namespace();
+let name = service.meta.name();
+    let named = cx.mentions(name);
+let addressed = cx.mentions(&service.cluster_ip);
     let by_name = named.lines().filter(|(key, entry)| {
         (key.namespace == *namespace || entry.text.contains(&**namespace)) && fails_to_reach(entry)
     });

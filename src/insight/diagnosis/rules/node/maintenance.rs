@@ -169,10 +169,8 @@ fn eviction_blocked(
         Comparison::against(evidence.first(), &allowed)
     });
     let pdb = pdb.map_or_else(String::new, ToString::to_string);
-    let (cause, facts) = (
-        causes::DRAIN_BLOCKED,
-        [("budget", &*pdb), ("node", node.meta.name())],
-    );
+    let cause = causes::DRAIN_BLOCKED;
+let facts = [("budget", &*pdb), ("node", node.meta.name())];
     cx.confirm(
         values,
         cause,
@@ -219,10 +217,8 @@ fn virt_handler(cx: &mut Context<'_>, node: &Node) -> bool {
     evidence.extend(heartbeat.map(|time| field(&object, beat, &**time)));
     evidence.extend(cx.last_event(&object, &node.meta, "NodeUnresponsive"));
     let values = Comparison::differs(evidence[0].clone(), "kubevirt.io/schedulable=true");
-    let (cause, facts) = (
-        causes::VIRT_HANDLER_NOT_RUNNING,
-        [("nodes", &**node.meta.name())],
-    );
+    let cause = causes::VIRT_HANDLER_NOT_RUNNING;
+let facts = [("nodes", &**node.meta.name())];
     cx.confirm(
         values,
         cause,

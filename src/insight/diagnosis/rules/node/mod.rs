@@ -59,10 +59,8 @@ fn report_condition(
     mut evidence: Vec<Evidence>,
 ) {
     evidence.insert(0, condition_evidence(node, condition));
-    let (object, values) = (
-        node.reference(),
-        Comparison::failing(&evidence[0], condition),
-    );
+    let object = node.reference();
+let values = Comparison::failing(&evidence[0], condition);
     cx.confirm(values, cause, &object, confidence::CERTAIN, evidence, &[]);
 }
 
@@ -209,7 +207,8 @@ fn certificate_rejected(cx: &mut Context<'_>, node: &Node) -> Option<Evidence> {
 
 /// Examines a node. Returns whether it has a fault.
 pub(crate) fn examine(cx: &mut Context<'_>, node: &Node) -> bool {
-    let (object, conditions) = (node.reference(), node.conditions.as_slice());
+    let object = node.reference();
+let conditions = node.conditions.as_slice();
     if !conditions.holds("Ready") && node_update::is_rebooting(node, cx.case.now) {
         cx.skip("Conditions", "the node is rebooting for its update");
         return update::examine(cx, node);

@@ -67,10 +67,8 @@ pub(crate) fn examine(cx: &mut Context<'_>, node: &Node, object: &ObjectRef) -> 
     ];
     facts.extend(enough.as_deref().map(|names| ("enough", names)));
     let total = field(object, "(sum of its pods' requests)", &requests);
-    let (cause, values) = (
-        causes::NODE_CROWDED,
-        Comparison::exceeds(&total, load.level, Level::Ok),
-    );
+    let cause = causes::NODE_CROWDED;
+let values = Comparison::exceeds(&total, load.level, Level::Ok);
     cx.confirm(values, cause, object, confidence::CERTAIN, evidence, &facts);
     true
 }

@@ -29,16 +29,15 @@ pub(crate) fn examine(cx: &mut Context<'_>, node: &Node) -> bool {
         cx.note(causes::NODE_UPDATING, &object, evidence, &[]);
     } else if node_update::has_failed(node) {
         cx.fail("the update of the node has failed", annotation(REASON));
-        let (cause, facts) = (
-            causes::NODE_UPDATE_FAILED,
-            [("message", annotation(REASON))],
-        );
+        let cause = causes::NODE_UPDATE_FAILED;
+let facts = [("message", annotation(REASON))];
         cx.report(cause, &object, confidence::STRONG, evidence, &facts);
     } else {
         let since = node_update::cordoned_since(node);
         let lasted = since.map_or_else(String::new, |since| span(cx.age(since)));
         cx.fail("the update of the node takes too long", &lasted);
-        let (cause, facts) = (causes::NODE_UPDATE_SLOW, [("lasted", &*lasted)]);
+        let cause = causes::NODE_UPDATE_SLOW;
+let facts = [("lasted", &*lasted)];
         cx.report(cause, &object, confidence::SUPPORTED, evidence, &facts);
     }
     !node_update::is_on_time(node, cx.case.now)

@@ -18,7 +18,8 @@ const MAX_PODS: usize = 4;
 
 /// Examines the unhealthy pods in an operator's related namespaces.
 pub(crate) fn operands(cx: &mut Context<'_>, operator: &Custom) {
-    let (inventory, reference) = (cx.inventory(), operator.reference());
+    let inventory = cx.inventory();
+let reference = operator.reference();
     let related = operator.list("status.relatedObjects").iter();
     let unhealthy: Vec<ObjectRef> = related
         .filter(|related| related["resource"] == "namespaces")

@@ -45,7 +45,8 @@ pub(crate) fn is_shipped(inventory: &Inventory, object: &ObjectRef) -> bool {
 /// Turns the findings about a part of OpenShift into notes, unless its ClusterOperator fails too.
 /// Returns whether it did.
 pub(crate) fn leave_to_operator(cx: &mut Context<'_>, subject: &ObjectRef) -> bool {
-    let (inventory, namespace) = (cx.inventory(), &subject.key.namespace);
+    let inventory = cx.inventory();
+let namespace = &subject.key.namespace;
     let is_shipped = is_shipped(inventory, subject);
     if !is_shipped && !namespace.starts_with("openshift-") {
         return false;

@@ -28,7 +28,8 @@ pub(crate) fn operator_groups(cx: &mut Context<'_>, object: &Custom) -> bool {
     {
         return false;
     }
-    let (inventory, namespace) = (cx.inventory(), object.meta.namespace());
+    let inventory = cx.inventory();
+let namespace = object.meta.namespace();
     if !inventory.is_listed("OperatorGroup") {
         cx.unknown("OperatorGroups were not checked", "they were not read");
         return false;
@@ -38,7 +39,8 @@ pub(crate) fn operator_groups(cx: &mut Context<'_>, object: &Custom) -> bool {
         .into_iter()
         .flat_map(|table| table.in_namespace(namespace));
     let names: Vec<&str> = groups.map(|group| &**group.meta.name()).collect();
-    let (count, listed) = (counted(names.len(), "OperatorGroup"), names.join(", "));
+    let count = counted(names.len(), "OperatorGroup");
+let listed = names.join(", ");
     let text = format!("{namespace} has {count}");
     cx.check(&text, names.len() == 1, &listed);
     if names.len() == 1 {
@@ -49,10 +51,8 @@ pub(crate) fn operator_groups(cx: &mut Context<'_>, object: &Custom) -> bool {
         field(&reference, "(compared with its namespace)", text),
         field(&reference, "status.currentCSV", "none"),
     ];
-    let (cause, facts) = (
-        causes::SUBSCRIPTION_OPERATORGROUP_COUNT,
-        [("count", &*count), ("groups", &*listed)],
-    );
+    let cause = causes::SUBSCRIPTION_OPERATORGROUP_COUNT;
+let facts = [("count", &*count), ("groups", &*listed)];
     cx.report(cause, &reference, confidence::STRONG, evidence, &facts);
     true
 }

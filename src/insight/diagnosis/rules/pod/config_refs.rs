@@ -32,7 +32,8 @@ fn required(pod: &Pod) -> impl Iterator<Item = Use<'_>> {
 
 /// Reports a reference to an object or a key that is known to be absent.
 fn look_up(cx: &mut Context<'_>, pod: &Pod, used: &Use<'_>) {
-    let (object, name) = (pod.reference(), &used.object.key.name);
+    let object = pod.reference();
+let name = &used.object.key.name;
     let key = used.key.map_or("", |key| key);
     let (cause, fact, level) = match (mounts::keys(cx, &used.object), &*used.object.kind) {
         (Lookup::Absent, "Secret") => (causes::MISSING_SECRET, "secret", confidence::POSSIBLE),
@@ -89,10 +90,8 @@ pub(crate) fn missing_keys(cx: &mut Context<'_>, pod: &Pod) {
         else {
             continue;
         };
-        let (holder, keys) = (
-            format!("{} {}", used.object.kind, used.object.key.name),
-            join_truncated(&keys, MAX_KEYS),
-        );
+        let holder = format!("{} {}", used.object.kind, used.object.key.name);
+let keys = join_truncated(&keys, MAX_KEYS);
         let values = Comparison::between(
             field(&pod.reference(), &used.path, &**key),
             field(&used.object, "data", format!("keys: {keys}")),

@@ -197,7 +197,8 @@ pub(crate) fn repeated_error(
         ("count", &*entry.count.to_string()),
     ];
     let evidence = vec![Signal::entry("log:app", &key, &entry, None).evidence()];
-    let (cause, object) = (causes::ERROR_BEHIND_PROBE, pod.reference());
+    let cause = causes::ERROR_BEHIND_PROBE;
+let object = pod.reference();
     cx.report(cause, &object, confidence::POSSIBLE, evidence, &facts);
     true
 }

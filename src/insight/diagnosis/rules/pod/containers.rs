@@ -20,7 +20,8 @@ use crate::{
 
 /// Examines a failing container.
 pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod, status: &ContainerStatus) {
-    let (object, name) = (pod.reference(), &status.name);
+    let object = pod.reference();
+let name = &status.name;
     let end = status.last_termination();
     let exit = end.map(|end| end.exit_code);
     for signal in [errors::waiting(pod, status), errors::ended(pod, status)]
@@ -99,7 +100,8 @@ fn clean_exit(cx: &mut Context<'_>, pod: &Pod, status: &ContainerStatus, end: &T
         return;
     }
     let path = format!("{}.reason", log_tail::termination_path(status));
-    let (object, lines) = (pod.reference(), log_tail::last_lines(cx, pod, status));
+    let object = pod.reference();
+let lines = log_tail::last_lines(cx, pod, status);
     let mut evidence = vec![field(&object, &path, &*end.reason)];
     evidence.extend(lines.iter().map(Signal::evidence));
     // A program stopped after a failed probe also exits with 0. Only events distinguish the two
@@ -112,9 +114,7 @@ fn clean_exit(cx: &mut Context<'_>, pod: &Pod, status: &ContainerStatus, end: &T
         true => confidence::SUPPORTED,
         false => confidence::STRONG,
     };
-    let (cause, facts) = (
-        causes::PROCESS_EXITS_CLEANLY,
-        [("container", &*status.name)],
-    );
+    let cause = causes::PROCESS_EXITS_CLEANLY;
+let facts = [("container", &*status.name)];
     cx.report(cause, &object, level, evidence, &facts);
 }

@@ -66,7 +66,8 @@ pub(crate) fn waiting(pod: &Pod, status: &ContainerStatus) -> Option<Signal> {
     let ContainerState::Waiting { reason, message } = &status.state else {
         return None;
     };
-    let (name, topic) = (&status.name, format!("waiting:{reason}"));
+    let name = &status.name;
+let topic = format!("waiting:{reason}");
     let path = format!("status.containerStatuses[{name}].state.waiting.message");
     let signal = Signal::field(&pod.reference(), topic, &path, or_reason(message, reason));
     Some(with_container_facts(signal, pod, status))
@@ -85,10 +86,8 @@ pub(crate) fn ended(pod: &Pod, status: &ContainerStatus) -> Option<Signal> {
         _ => format!("ended:{}", end.reason),
     };
     let reason = format!("{} (exit code {})", end.reason, end.exit_code);
-    let (path, text) = (
-        log_tail::termination_path(status),
-        or_reason(&end.message, &reason),
-    );
+    let path = log_tail::termination_path(status);
+let text = or_reason(&end.message, &reason);
     let signal = Signal::field(&pod.reference(), topic, &path, text).with_exit(end.exit_code);
     Some(with_container_facts(signal, pod, status))
 }

@@ -174,7 +174,8 @@ fn own_status(cx: &Context<'_>, pod: &Pod, status: &ContainerStatus) -> Containe
 }
 
 fn failed(cx: &mut Context<'_>, pod: &Pod) {
-    let (object, topic) = (pod.reference(), format!("pod:{}", pod.reason));
+    let object = pod.reference();
+let topic = format!("pod:{}", pod.reason);
     let text = errors::or_reason(&pod.message, &pod.reason);
     let signal = Signal::field(&object, topic, "status.message", text);
     cx.match_runbooks(&signal.with("node", pod.node.as_deref().unwrap_or_default()));
@@ -244,7 +245,8 @@ fn missing_claim<T>(cx: &mut Context<'_>, pod: &Pod, key: &Key, claim: &Lookup<T
 let Some(volume) = volume else {
         return;
     };
-    let (object, volume) = (pod.reference(), &volume.name);
+    let object = pod.reference();
+let volume = &volume.name;
     let path = format!("spec.volumes[{volume}].persistentVolumeClaim.claimName");
     let others = cx.inventory().claims.in_namespace(&key.namespace);
     let near = similar::nearest(&key.name, others.map(|other| other.meta.name().to_string()));
@@ -254,10 +256,8 @@ let Some(volume) = volume else {
         hint.trim_start_matches("; "),
     );
     let values = Comparison::absent(field(&object, &path, &*key.name), claim);
-    let (cause, facts) = (
-        causes::PVC_MISSING,
-        [("claim", &*key.name), ("hint", &hint)],
-    );
+    let cause = causes::PVC_MISSING;
+let facts = [("claim", &*key.name), ("hint", &hint)];
     cx.confirm(
         values,
         cause,

@@ -47,7 +47,8 @@ fn report(
     failure: &FailingProbe<'_>,
     log_explains: bool,
 ) {
-    let (name, end) = (failure.name, status.last_termination());
+    let name = failure.name;
+let end = status.last_termination();
     let is_readiness = name == "readiness";
     let mistake = misconfiguration(cx, pod, status, failure);
     let is_definite = mistake

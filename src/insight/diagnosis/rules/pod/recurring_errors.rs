@@ -63,7 +63,8 @@ fn is_callers_fault(cx: &mut Context<'_>, server: &Pod, error: &Repeated) -> boo
     if !error.course.wording.has(Sense::Rejection) {
         return false;
     }
-    let (namespace, logs) = (server.meta.namespace(), cx.case.logs);
+    let namespace = server.meta.namespace();
+let logs = cx.case.logs;
     let client = logs.in_namespace(namespace).find_map(|key| {
         let client = cx.inventory().pods.find(namespace, &key.pod)?;
         let digest = cx

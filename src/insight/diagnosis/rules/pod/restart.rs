@@ -132,7 +132,8 @@ fn site(finding: &Finding) -> Option<&ObjectRef> {
 
 /// Whether a finding explains the failure of a pod by something that a restart leaves as it is.
 fn blames_another(cx: &Context<'_>, finding: &Finding, pod: &ObjectRef) -> bool {
-    let (inventory, object) = (cx.inventory(), &finding.object);
+    let inventory = cx.inventory();
+let object = &finding.object;
     !finding.symptom
         && finding.confidence >= confidence::WEAK
         && finding.quotes(pod)
@@ -144,7 +145,8 @@ fn blames_another(cx: &Context<'_>, finding: &Finding, pod: &ObjectRef) -> bool 
 
 /// Finds a pod that its controller leaves on an old revision, if the changes can bear on its failure.
 fn old_revision(cx: &Context<'_>, pod: &Pod, failure: &Finding) -> Option<Outdated> {
-    let (changes, areas) = (revision::withheld(cx.inventory(), pod)?, areas(failure));
+    let changes = revision::withheld(cx.inventory(), pod)?;
+let areas = areas(failure);
     let is_relevant = areas.is_empty()
         || changes.is_empty()
         || changes
@@ -240,7 +242,8 @@ impl Run<'_> {
         used: &Endpoint,
         error: &Evidence,
     ) -> Option<Outdated> {
-        let (service, port) = (cx.service_at(&used.host), used.port?);
+        let service = cx.service_at(&used.host);
+let port = used.port?;
         let name = service
             .as_ref()
             .map_or(short_name(used), |found| found.meta.name());
@@ -369,7 +372,8 @@ impl Run<'_> {
             .filter(|(changed, used)| *changed > self.started && may_explain(&used.object))
             .filter(|(changed, _)| !known.is_empty() || cx.is_newer_than(*changed, RECENT))
             .max_by_key(|(changed, used)| (used.is_frozen, *changed))?;
-        let (object, delay) = (&used.object, changed.duration_since(self.started).as_secs());
+        let object = &used.object;
+let delay = changed.duration_since(self.started).as_secs();
         Some(Outdated {
             runbook: causes::POD_OLDER_THAN_CONFIGURATION,
             // A program may have read the new content of a mounted directory by itself.

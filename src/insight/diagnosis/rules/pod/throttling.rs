@@ -76,8 +76,10 @@ fn report(
     let Some((limit, share)) = container.limits.get("cpu").zip(share(cx, pod, container)) else {
         return false;
     };
-    let (object, name) = (pod.reference(), &container.name);
-    let (limit, percent) = (limit.to_string(), format!("{:.0}", share * 100.0));
+    let object = pod.reference();
+let name = &container.name;
+    let limit = limit.to_string();
+let percent = format!("{:.0}", share * 100.0);
     let measured = format!(
         "{name} was throttled in {percent}% of its CPU periods in the last {THROTTLING_MINUTES} min"
     );

@@ -113,7 +113,8 @@ pub(super) fn failed_start(cx: &mut Context<'_>, guest: &Guest, start: &PveTask)
     cx.fail("the guest's last start failed", start.failure_reason());
     let mut evidence = task::failure_evidence(cx, start);
     evidence.push(status(guest));
-    let (id, reason) = (guest.id.to_string(), start.failure_reason());
+    let id = guest.id.to_string();
+let reason = start.failure_reason();
     let mut facts = vec![("reason", reason)];
     let cause = causes::GUEST_START_FAILED;
     if start.names_its_cause() {

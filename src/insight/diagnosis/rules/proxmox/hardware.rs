@@ -49,7 +49,8 @@ pub(super) fn faulty_pool_of(
 }
 
 fn check(cx: &mut Context<'_>, component: &Component) {
-    let (title, state) = (component.title(), component.state.as_str());
+    let title = component.title();
+let state = component.state.as_str();
     let (good, bad) = match component.fault {
         HostFault::ThinPool => ("has space", "is nearly full"),
         HostFault::Disk => ("passes its SMART test", "fails its SMART test"),

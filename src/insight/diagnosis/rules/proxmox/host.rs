@@ -38,11 +38,13 @@ pub(super) fn examine(cx: &mut Context<'_>, state: &PveState, node: &PveNode) ->
 
 /// Reports a host that is offline or silent, which is also the cause for its guests and storages.
 pub(super) fn reports_nothing(cx: &mut Context<'_>, state: &PveState, node: &PveNode) -> bool {
-    let (object, name) = (reference(node), &node.name);
+    let object = reference(node);
+let name = &node.name;
     if node.status == "offline" {
         cx.fail(format!("host {name} is offline"), &*node.status);
         let values = Comparison::differs(field(&object, "status", &*node.status), "online");
-        let (cause, level) = (causes::PVE_NODE_OFFLINE, confidence::CERTAIN);
+        let cause = causes::PVE_NODE_OFFLINE;
+let level = confidence::CERTAIN;
         let facts = [("node", &**name)];
         cx.confirm(values, cause, &object, level, Vec::new(), &facts);
         return true;
@@ -62,7 +64,8 @@ pub(super) fn reports_nothing(cx: &mut Context<'_>, state: &PveState, node: &Pve
 
 /// Reports that pvestatd sends nothing. A host that still responds confirms it.
 fn silent(cx: &mut Context<'_>, state: &PveState, node: &PveNode) {
-    let (object, name) = (reference(node), &node.name);
+    let object = reference(node);
+let name = &node.name;
     let status = match &*node.status {
         "unknown" => field(&object, "status", "unknown"),
         _ => {
@@ -84,7 +87,8 @@ fn silent(cx: &mut Context<'_>, state: &PveState, node: &PveNode) {
     let storages = storages.filter(|storage| storage.shared || storage.node == *name);
     let storages: Vec<&str> = distinct(storages.map(|storage| &*storage.name)).collect();
     let facts = [("node", &**name), ("storages", &storages.join(", "))];
-    let (cause, level) = (causes::PVE_SILENT, confidence::CERTAIN);
+    let cause = causes::PVE_SILENT;
+let level = confidence::CERTAIN;
     cx.confirm(values, cause, &object, level, vec![status], &facts);
 }
 
@@ -117,7 +121,8 @@ fn last_backup(cx: &mut Context<'_>, state: &PveState, node: &PveNode) -> bool {
         false => confidence::CONFIRMED,
     };
     let values = Comparison::differs(task::status_evidence(failed), "OK");
-    let (cause, object) = (causes::PVE_BACKUP_FAILED, reference(node));
+    let cause = causes::PVE_BACKUP_FAILED;
+let object = reference(node);
     cx.confirm(values, cause, &object, level, evidence, &facts);
     let failure = format!("the last backup of {} failed", node.name);
     error::refine(

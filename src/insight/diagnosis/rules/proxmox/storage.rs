@@ -137,7 +137,8 @@ fn is_offline(cx: &mut Context<'_>, state: &PveState, storage: &PveStorage) -> b
     if storage.active != Some(false) {
         return false;
     }
-    let (object, reason) = (reference(storage), state.offline_reason(storage));
+    let object = reference(storage);
+let reason = state.offline_reason(storage);
     let title = format!("storage {} is not active", storage.name);
     cx.fail(title, reason.unwrap_or_default());
     if reason.is_none() {
@@ -159,7 +160,8 @@ fn is_offline(cx: &mut Context<'_>, state: &PveState, storage: &PveStorage) -> b
     ];
     let before = cx.findings.mark();
     let values = Comparison::differs(field(&object, "active", "0"), "1");
-    let (cause, level) = (causes::PVE_STORAGE_OFFLINE, confidence::CERTAIN);
+    let cause = causes::PVE_STORAGE_OFFLINE;
+let level = confidence::CERTAIN;
     cx.confirm(values, cause, &object, level, evidence, &facts);
     let error = PveError {
         topic: "storage",
@@ -179,7 +181,8 @@ fn low_on_space(cx: &mut Context<'_>, storage: &PveStorage) -> Option<(Fill, Lev
         return None;
     };
     let bounds = &cx.case.profile.thresholds;
-    let (warning, critical) = (bounds.storage_warning, bounds.storage_critical);
+    let warning = bounds.storage_warning;
+let critical = bounds.storage_critical;
     let level = Level::of(Some(fill.share()), warning, critical);
     cx.expect(
         level == Level::Ok,
@@ -191,7 +194,8 @@ fn low_on_space(cx: &mut Context<'_>, storage: &PveStorage) -> Option<(Fill, Lev
 }
 
 fn report_full(cx: &mut Context<'_>, storage: &PveStorage, fill: Fill, level: Level) {
-    let (object, percent) = (reference(storage), format!("{:.0}", fill.share() * 100.0));
+    let object = reference(storage);
+let percent = format!("{:.0}", fill.share() * 100.0);
     let mut facts = vec![
         ("storage", &*storage.name),
         ("host", &storage.host),
@@ -209,6 +213,7 @@ fn report_full(cx: &mut Context<'_>, storage: &PveStorage, fill: Fill, level: Le
     }));
     let used = field(&object, "used", fill.describe());
     let values = Comparison::exceeds(&used, level, Level::Ok);
-    let (cause, level) = (causes::PVE_STORAGE_FULL, confidence::CONFIRMED);
+    let cause = causes::PVE_STORAGE_FULL;
+let level = confidence::CONFIRMED;
     cx.confirm(values, cause, &object, level, Vec::new(), &facts);
 }

@@ -161,7 +161,8 @@ fn denied(failure: &Failure<'_>, path: &str, mounted: &Mounted<'_>) -> Lead {
 
 /// Places a denied write that names no mounted path. The pattern that matched it gives the confidence.
 fn denied_elsewhere(failure: &Failure<'_>, path: Option<&str>, is_refused: bool) -> Lead {
-    let (error, security) = (&failure.error, &failure.container.security);
+    let error = &failure.error;
+let security = &failure.container.security;
     let has_storage = mounts::all(failure.pod, failure.container).any(|at| at.is_storage());
     let is_refused = is_refused || error.has(&["denied", "errno 13"]);
     let lead = if security.read_only_root == Some(true) && !is_refused {

@@ -109,7 +109,8 @@ pub(super) fn by_name<'s>(error: &ErrorText, settings: &'s Settings<'_>) -> Opti
         .collect();
     let score = |name: &str| {
         let letters = similar::letters(name);
-        let (mut rest, mut count) = (letters.clone(), 0);
+        let mut rest = letters.clone();
+let mut count = 0;
         // Of two words with one stem, the longer comes first.
         for word in words.iter().rev().filter(|word| letters.contains(*word)) {
             count += usize::from(rest.contains(word));
@@ -147,7 +148,8 @@ fn line_of<'f>(failure: &'f Failure<'f>, file: &'f File<'f>) -> Option<(&'f Sett
 
 /// Returns the variable that an error names, or the setting whose value or flag it repeats.
 fn by_value<'f>(failure: &'f Failure<'_>) -> Option<&'f Setting> {
-    let (error, settings) = (&failure.error, failure.settings);
+    let error = &failure.error;
+let settings = failure.settings;
     let quoted = error.quoted();
     let by_value = |word: &str| {
         let mut variables = settings

@@ -82,7 +82,8 @@ impl<'a> Failure<'a> {
 
     /// Quotes the user, the groups and the capabilities of the container.
     pub(super) fn identity(&self) -> Option<Evidence> {
-        let (own, of_pod) = (&self.container.security, &self.pod.spec.security);
+        let own = &self.container.security;
+let of_pod = &self.pod.spec.security;
         let ids = [
             ("runAsUser", self.uid()),
             ("runAsGroup", own.run_as_group.or(of_pod.run_as_group)),

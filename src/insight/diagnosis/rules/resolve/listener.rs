@@ -46,7 +46,8 @@ pub(crate) fn loopback_only(
         .quoting(logged.map(|listener| listener.evidence.clone()))
         .changing(setting)
         .correcting(local.iter().find_map(|listener| {
-            let (setting, host) = (listener.setting.as_ref()?, listener.loopback.as_ref()?);
+            let setting = listener.setting.as_ref()?;
+let host = listener.loopback.as_ref()?;
             setting.corrected(
                 host,
                 if host.contains(':') {

@@ -24,7 +24,8 @@ pub(super) fn sub_path(cx: &Context<'_>, failure: &Failure<'_>) -> Option<Lead> 
     let mounts = mounts::all(failure.pod, failure.container);
     let mut with_sub_path = mounts.filter(|mounted| !mounted.mount.sub_path.is_empty());
     with_sub_path.find_map(|mounted| {
-        let (path, sub_path) = (&mounted.mount.path, &mounted.mount.sub_path);
+        let path = &mounted.mount.path;
+let sub_path = &mounted.mount.sub_path;
         let is_named = has_word(&failure.error.text, path);
         let is_directory = failure.error.errno == Some(Errno::WrongFileType);
         if !mounted.files(cx)?.is_empty() || !is_named && !is_directory {
@@ -167,7 +168,8 @@ fn lacks_file(failure: &Failure<'_>, mounted: &Mounted<'_>, path: &str) -> Optio
 
 /// Finds a volume that would provide a file, but that this container does not mount.
 fn not_mounted(cx: &Context<'_>, failure: &Failure<'_>, path: &str) -> Option<Lead> {
-    let (pod, own) = (failure.pod, &failure.container.mounts);
+    let pod = failure.pod;
+let own = &failure.container.mounts;
     let volumes = pod.spec.volumes.iter();
     let mut unused = volumes.filter(|volume| own.iter().all(|mount| mount.volume != volume.name));
     let volume = unused.find(|volume| {

@@ -180,7 +180,8 @@ fn resembles(a: &str, b: &str) -> bool {
         let words = name.split(['_', '-', '.']);
         words.map(str::to_ascii_lowercase).collect()
     };
-    let (mut short, mut long) = (words(a), words(b));
+    let mut short = words(a);
+let mut long = words(b);
     if short.len() > long.len() {
         std::mem::swap(&mut short, &mut long);
     }

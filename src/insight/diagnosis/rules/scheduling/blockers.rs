@@ -87,7 +87,8 @@ fn terminating(
     if stopping::is_on_time(cx, leaving) {
         return cx.note(causes::WAITING_FOR_STOPPING_POD, &object, evidence, &facts);
     }
-    let (cause, before) = (causes::BLOCKED_BY_TERMINATING_POD, cx.findings.mark());
+    let cause = causes::BLOCKED_BY_TERMINATING_POD;
+let before = cx.findings.mark();
     rules::resource(cx, &object);
     cx.confirm(
         values,

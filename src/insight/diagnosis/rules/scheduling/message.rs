@@ -57,7 +57,8 @@ pub fn unplaced(message: &str) -> String {
 /// Splits at commas, except inside braces (`{key: value, …}`) and brackets.
 fn split_clauses(text: &str) -> Vec<&str> {
     let mut out = Vec::new();
-    let (mut depth, mut start) = (0_i32, 0);
+    let mut depth = 0_i32;
+let mut start = 0;
     for (at, byte) in text.bytes().enumerate() {
         match byte {
             b'{' | b'[' | b'(' => depth += 1,

@@ -119,7 +119,8 @@ fn gated(cx: &mut Context<'_>, pod: &Pod, object: &ObjectRef) {
     let mut evidence = vec![field(object, "spec.schedulingGates", &gates)];
     let values = Comparison::exceeds(&evidence[0], pod.spec.gates.len(), 0);
     evidence.extend(scheduler_message(cx, pod).map(|signal| signal.evidence()));
-    let (cause, facts) = (causes::SCHEDULING_GATED, [("gate", &*gates)]);
+    let cause = causes::SCHEDULING_GATED;
+let facts = [("gate", &*gates)];
     cx.confirm(values, cause, object, confidence::CERTAIN, evidence, &facts);
 }
 
@@ -151,7 +152,8 @@ fn no_scheduler(cx: &mut Context<'_>, pod: &Pod, object: &ObjectRef) {
         } else {
             confidence::POSSIBLE
         };
-        let (cause, facts) = (causes::SCHEDULER_NOT_FOUND, [("scheduler", name)]);
+        let cause = causes::SCHEDULER_NOT_FOUND;
+let facts = [("scheduler", name)];
         cx.confirm(values, cause, object, level, vec![named], &facts);
         let before = cx.findings.mark();
         component::failing_pods_of(cx, &[if custom { name } else { "kube-scheduler" }]);

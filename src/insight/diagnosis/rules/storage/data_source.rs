@@ -36,7 +36,8 @@ fn source_pvc(cx: &mut Context<'_>, claim: &Claim, name: &str, source_field: Evi
         }
     } else if let values @ Some(_) = Comparison::absent(source_field.clone(), &source) {
         cx.fail(format!("source PVC {name} does not exist"), "");
-        let (object, cause) = (claim.reference(), causes::CLONE_SOURCE_MISSING);
+        let object = claim.reference();
+let cause = causes::CLONE_SOURCE_MISSING;
         let evidence = [vec![source_field], cx.warnings(&object, &claim.meta)].concat();
         let facts = [("source", name)];
         cx.confirm(
@@ -86,7 +87,8 @@ fn snapshot(
 ) {
     let table = cx.inventory().custom("VolumeSnapshot");
     let found = table.and_then(|table| table.find(&claim.meta.key.namespace, name).cloned());
-    let (mut evidence, facts) = (cx.warnings(object, &claim.meta), [("source", name)]);
+    let mut evidence = cx.warnings(object, &claim.meta);
+let facts = [("source", name)];
     let Some(found) = found else {
         let not_found = evidence
             .iter()

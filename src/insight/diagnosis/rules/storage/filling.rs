@@ -18,7 +18,8 @@ pub(crate) fn examine(cx: &mut Context<'_>, store: &Store, object: &ObjectRef) -
     let Some(forecast) = forecast.filter(|forecast| forecast.urgency() > Level::Ok) else {
         return false;
     };
-    let (summary, growth) = (forecast.summary(), forecast.growth);
+    let summary = forecast.summary();
+let growth = forecast.growth;
     cx.fail(
         format!("{store} is running out of space"),
         forecast.describe(),
@@ -28,7 +29,8 @@ pub(crate) fn examine(cx: &mut Context<'_>, store: &Store, object: &ObjectRef) -
         (Store::Claim(_), _) => (causes::VOLUME_FILLING_UP, confidence::STRONG),
         (Store::Pool(..), _) => (causes::PVE_STORAGE_FILLING_UP, confidence::STRONG),
     };
-    let (used, capacity) = (bytes(growth.used), bytes(growth.capacity));
+    let used = bytes(growth.used);
+let capacity = bytes(growth.capacity);
     let text = format!("{used} of {capacity} used: {}", forecast.describe());
     let facts = [("store", &*store.to_string()), ("forecast", &*summary)];
     let usage = field(object, "usage history", text);

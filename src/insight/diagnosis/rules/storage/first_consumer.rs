@@ -67,7 +67,8 @@ pub(crate) fn consumers(cx: &mut Context<'_>, claim: &Claim, object: &ObjectRef)
 
 /// Whether a StatefulSet would use the PVC but cannot create its pod.
 fn pod_creation_fails(cx: &mut Context<'_>, claim: &Claim) -> bool {
-    let (namespace, name) = (&claim.meta.key.namespace, &claim.meta.key.name);
+    let namespace = &claim.meta.key.namespace;
+let name = &claim.meta.key.name;
     let wants = |workload: &Workload| {
         let mut templates = workload.claim_templates.iter();
         let own = format!("-{}-", workload.meta.key.name);
@@ -86,7 +87,8 @@ fn pod_creation_fails(cx: &mut Context<'_>, claim: &Claim) -> bool {
 /// The pod has a node although the PVC was never bound: `nodeName` bypassed the scheduler.
 fn scheduler_bypassed(cx: &mut Context<'_>, claim: &Claim, pod: &Pod) {
     let node = pod.node.as_deref().unwrap_or_default();
-    let (consumer, object) = (pod.reference(), claim.reference());
+    let consumer = pod.reference();
+let object = claim.reference();
     let mut evidence = vec![field(&consumer, "spec.nodeName", node)];
     let values = Comparison::against(evidence.first(), &field(&object, "status.phase", "Pending"));
     evidence.extend(cx.last_event(&object, &claim.meta, "WaitForFirstConsumer"));

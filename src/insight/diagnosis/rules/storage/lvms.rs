@@ -153,11 +153,9 @@ mod tests {
             let live = Freshness::Live(Time::UNIX_EPOCH);
             inventory.apply(Update::Freshness(Kind::Volume, live));
         }
-        let (logs, runbooks, profile) = (
-            LogBook::new(),
-            Runbooks::new(Vec::new()),
-            Profile::default(),
-        );
+        let logs = LogBook::new();
+let runbooks = Runbooks::new(Vec::new());
+let profile = Profile::default();
         let mut cx = Context::new(
             DiagnosisInput {
                 inventory: &inventory,

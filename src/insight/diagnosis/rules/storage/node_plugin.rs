@@ -21,7 +21,8 @@ use crate::{
 /// Checks that the driver of a pending PVC is registered on the selected node, or else on any node.
 /// Without that it has no topology to provision in, and no node could mount the volume.
 pub(crate) fn for_pending(cx: &mut Context<'_>, claim: &Claim, driver: &str) {
-    let (inventory, selected) = (cx.inventory(), claim.selected_node());
+    let inventory = cx.inventory();
+let selected = claim.selected_node();
     let is_relevant =
         |node: &&Arc<CsiNode>| selected.is_none_or(|name| **node.meta.name() == **name);
     let nodes: Vec<_> = inventory.csi_nodes.iter().filter(is_relevant).collect();
@@ -34,7 +35,8 @@ let Some(first) = nodes.first() else {
         return;
     };
     let registered = nodes.iter().find(|node| has(node, driver));
-    let (is_registered, listed) = (registered.is_some(), drivers(registered.unwrap_or(first)));
+    let is_registered = registered.is_some();
+let listed = drivers(registered.unwrap_or(first));
     let place = selected.map_or("any node", |name| name);
     cx.expect(
         is_registered,

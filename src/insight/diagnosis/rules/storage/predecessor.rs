@@ -117,7 +117,8 @@ pub(super) fn unfinished_rebind(cx: &mut Context<'_>, pvc: &Key) -> bool {
     else {
         return false;
     };
-    let (object, name) = (pv.reference(), pv.meta.name());
+    let object = pv.reference();
+let name = pv.meta.name();
     cx.fail(
         format!("the rebind of PVC {pvc} has not finished"),
         format!("PV {name} is {}", pv.phase),

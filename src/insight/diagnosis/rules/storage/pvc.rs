@@ -208,7 +208,8 @@ fn no_such_class(cx: &mut Context<'_>, claim: &Claim, object: &ObjectRef, name: 
         &Key::new("", name),
     );
     let values = Comparison::absent(field(object, "spec.storageClassName", name), &class);
-    let (cause, facts) = (causes::STORAGECLASS_MISSING, [("class", name)]);
+    let cause = causes::STORAGECLASS_MISSING;
+let facts = [("class", name)];
     cx.confirm(values, cause, object, confidence::CERTAIN, evidence, &facts);
 }
 

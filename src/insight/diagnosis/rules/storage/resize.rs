@@ -59,7 +59,8 @@ pub(crate) fn resize(cx: &mut Context<'_>, claim: &Claim, object: &ObjectRef) {
     }
     let conditions = claim.conditions.as_slice();
     let wants_more = !claim.capacity.is_zero() && claim.requested > claim.capacity;
-    let (wanted, has) = (claim.requested.in_manifest(), claim.capacity.in_manifest());
+    let wanted = claim.requested.in_manifest();
+let has = claim.capacity.in_manifest();
 
     let size = field(
         object,
@@ -191,9 +192,7 @@ fn file_system_pending(
     let mut evidence = vec![conditions::signal(object, waiting).evidence(), size.clone()];
     evidence.extend(cx.quote_events(object, &claim.meta, |event| event.reason.contains("Resize")));
     cx.fail("the file system resize is pending", &*waiting.message);
-    let (cause, values) = (
-        causes::RESIZE_PENDING,
-        Comparison::against(evidence.first(), size),
-    );
+    let cause = causes::RESIZE_PENDING;
+let values = Comparison::against(evidence.first(), size);
     cx.confirm(values, cause, object, confidence::CERTAIN, evidence, &[]);
 }

@@ -65,7 +65,8 @@ fn is_overdue(cx: &Context<'_>, object: &Custom) -> bool {
 }
 
 fn queued(cx: &mut Context<'_>, restore: &Custom) -> bool {
-    let (reference, name) = (restore.reference(), restore.meta.name());
+    let reference = restore.reference();
+let name = restore.meta.name();
     let ahead = restores::all(cx.inventory()).find(|other| {
         other.meta.namespace() == restore.meta.namespace() && phase(other) == "InProgress"
     });
@@ -77,7 +78,8 @@ fn queued(cx: &mut Context<'_>, restore: &Custom) -> bool {
         }
         cx.fail(title, "no other Restore is running");
         let cause = causes::VELERO_RESTORE_NOT_STARTED;
-        let (before, evidence) = (cx.findings.mark(), vec![phase_field(restore)]);
+        let before = cx.findings.mark();
+let evidence = vec![phase_field(restore)];
         cx.report(cause, &reference, confidence::SUPPORTED, evidence, &[]);
         let server = Key::new(restore.meta.namespace(), "velero");
         rules::resource(cx, &Kind::Deployment.at(&server));
@@ -126,7 +128,8 @@ fn running(cx: &mut Context<'_>, restore: &Custom) -> bool {
 }
 
 fn failed(cx: &mut Context<'_>, restore: &Custom) -> bool {
-    let (reference, phase) = (restore.reference(), phase(restore));
+    let reference = restore.reference();
+let phase = phase(restore);
     cx.fail(format!("Restore {} is {phase}", restore.meta.name()), "");
     let mut evidence = vec![phase_field(restore)];
     for (path, text) in conditions::messages(restore) {
@@ -193,7 +196,8 @@ return restores::pvc_of(transfer).is_some_and(|pvc| is_overdue(cx, transfer) && 
             let pod = key.to_string();
             let named = field(&transfer.reference(), "spec.pod", pod.clone());
             let values = Comparison::between(named, phase_field(transfer));
-            let (cause, object) = (causes::VELERO_RESTORE_POD_GONE, restore.reference());
+            let cause = causes::VELERO_RESTORE_POD_GONE;
+let object = restore.reference();
             let facts = [("pod", &*pod)];
             cx.confirm(
                 values,

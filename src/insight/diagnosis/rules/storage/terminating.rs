@@ -136,7 +136,8 @@ pub(crate) fn examine_user(cx: &mut Context<'_>, user: &Object) -> bool {
 }
 
 fn report(cx: &mut Context<'_>, pvc: &Claim) {
-    let (inventory, object) = (cx.inventory(), pvc.reference());
+    let inventory = cx.inventory();
+let object = pvc.reference();
     let users: Vec<&Pod> = holders(inventory, pvc).collect();
     cx.expect(
         users.is_empty(),
@@ -178,7 +179,8 @@ fn report(cx: &mut Context<'_>, pvc: &Claim) {
 
 /// Says what deleted a PVC, worded to follow its name, if an object records that.
 fn deleter(inventory: &Inventory, pvc: &Claim) -> Option<(String, Evidence)> {
-    let (meta, object) = (&pvc.meta, pvc.reference());
+    let meta = &pvc.meta;
+let object = pvc.reference();
     let pruned = |app: &&Arc<App>| {
         let sync = app.operation.as_ref().filter(|sync| !sync.dry_run)?;
         let mut results = sync.results.iter().filter(|result| result.status == "Pruned");

@@ -24,10 +24,8 @@ pub(super) fn readable(case: &Case<'_>) -> Option<Vec<Remedy>> {
 fn add_mode(case: &Case<'_>, bits: i64, adjective: &str) -> Option<Vec<Remedy>> {
     let mounted = Mounted::of(case)?;
     let source = mounted.source()?;
-    let (spec, path) = (
-        &mounted.volume[source],
-        mounted.volume_path.clone().keys(&[source]),
-    );
+    let spec = &mounted.volume[source];
+let path = mounted.volume_path.clone().keys(&[source]);
     let default = (
         path.clone().keys(&["defaultMode"]),
         spec["defaultMode"].as_i64().unwrap_or(0o644),
@@ -78,7 +76,8 @@ let container = case
 }
 
 pub(super) fn capability(case: &Case<'_>) -> Option<Vec<Remedy>> {
-    let (container, capability) = (case.container()?, case.fact("capability")?);
+    let container = case.container()?;
+let capability = case.fact("capability")?;
     let path = container.field(&["securityContext", "capabilities", "add"]);
     // A program that changes the owner of its files or its group goes on to change its user.
     let needed = match capability {
@@ -126,8 +125,10 @@ pub(super) fn token(case: &Case<'_>) -> Option<Vec<Remedy>> {
 /// Corrects the name or the namespace of a binding's subject. If a pod runs as that subject, adding
 /// another one is offered too.
 pub(super) fn subject(case: &Case<'_>) -> Option<Vec<Remedy>> {
-    let (name, home) = (case.fact("service_account")?, case.fact("home")?);
-    let (bound, bound_in) = (case.fact("bound")?, case.fact("bound_in")?);
+    let name = case.fact("service_account")?;
+let home = case.fact("home")?;
+    let bound = case.fact("bound")?;
+let bound_in = case.fact("bound_in")?;
     let index = items(&case.target.manifest["subjects"])
         .iter()
         .position(|subject| {
@@ -171,7 +172,8 @@ pub(super) fn account(case: &Case<'_>) -> Option<Vec<Remedy>> {
 
 /// Adds a rule for exactly the denied request. The user has to choose any but a plain read.
 pub(super) fn permission(case: &Case<'_>) -> Option<Vec<Remedy>> {
-    let (verb, resource) = (case.fact("verb")?, case.fact("resource")?);
+    let verb = case.fact("verb")?;
+let resource = case.fact("resource")?;
     let group = case.fact("group")?.trim_matches('"');
     let rule = json!({"apiGroups": [group], "resources": [resource], "verbs": [verb]});
     let is_plain_read = matches!(verb, "get" | "list" | "watch")

@@ -26,7 +26,8 @@ fn failing_probe(case: &Case<'_>) -> Option<&'static str> {
 /// Points the probes with a wrong path at a near miss of it in the container's settings. Without
 /// one, the paths of other probes and of health endpoints are offered.
 pub(super) fn path(case: &Case<'_>) -> Option<Vec<Remedy>> {
-    let (container, probe) = (case.container()?, failing_probe(case)?);
+    let container = case.container()?;
+let probe = failing_probe(case)?;
     let (pod, running) = container_of(case.inventory, case.cause, case.grounds.container())?;
     let field = |probe: &str| container.field(&[&format!("{probe}Probe"), "httpGet", "path"]);
     let path_of = |probe: &str| text(case.target.at(&field(probe)));
@@ -56,7 +57,8 @@ pub(super) fn path(case: &Case<'_>) -> Option<Vec<Remedy>> {
 
 /// Sets the scheme that the probe's error says the server speaks.
 pub(super) fn scheme(case: &Case<'_>) -> Option<Vec<Remedy>> {
-    let (container, probe) = (case.container()?, failing_probe(case)?);
+    let container = case.container()?;
+let probe = failing_probe(case)?;
     let says = |phrase: &str| {
         case.cause
             .evidence

@@ -34,7 +34,8 @@ pub(super) struct Mounted<'t> {
 
 impl<'t> Mounted<'t> {
     pub(super) fn of(case: &'t Case<'_>) -> Option<Self> {
-        let (container, at) = (case.container()?, case.fact("mount")?);
+        let container = case.container()?;
+let at = case.fact("mount")?;
         let mount = list(&container.spec["volumeMounts"])
             .iter()
             .find(|mount| mount["mountPath"] == at)?;
@@ -102,7 +103,8 @@ pub(super) fn sub_path(case: &Case<'_>) -> Option<Vec<Remedy>> {
 /// Mounts each file by itself, so that the volume no longer hides the directory of the image.
 pub(super) fn mount_singly(case: &Case<'_>) -> Option<Vec<Remedy>> {
     let mounted = Mounted::of(case).filter(|mounted| !mounted.has_sub_path())?;
-    let (files, directory) = (mounted.files(case)?, mounted.at.trim_end_matches('/'));
+    let files = mounted.files(case)?;
+let directory = mounted.at.trim_end_matches('/');
     let (first, others) = files.split_first()?;
     let mut edits = vec![
         set(mounted.field("subPath"), &**first),
@@ -114,7 +116,8 @@ pub(super) fn mount_singly(case: &Case<'_>) -> Option<Vec<Remedy>> {
         mount["subPath"] = file.as_str().into();
         edits.push(append(mounted.container.field(&["volumeMounts"]), mount));
     }
-    let (missing, volume) = (case.fact("file")?, case.fact("volume")?);
+    let missing = case.fact("file")?;
+let volume = case.fact("volume")?;
     let change = Remedy::new(format!("Mount the files of {volume} one by one"), edits)
         .noting(format!(
             "This helps if the image has {missing}. If it does not, add the file to {volume}."
@@ -181,7 +184,9 @@ pub(super) fn move_mount(case: &Case<'_>) -> Option<Vec<Remedy>> {
 
 /// Mounts a volume where another container has it, or else at the directory of the missing file.
 pub(super) fn add_mount(case: &Case<'_>) -> Option<Vec<Remedy>> {
-    let (container, volume, file) = (case.container()?, case.fact("volume")?, case.fact("file")?);
+    let container = case.container()?;
+let volume = case.fact("volume")?;
+let file = case.fact("file")?;
     let mut mounts = case
         .target
         .containers()
@@ -232,7 +237,8 @@ fn replaceable_directory(path: &str) -> Option<&str> {
 
 /// Mounts an emptyDir where the program writes to a read-only root file system.
 pub(super) fn writable_directory(case: &Case<'_>) -> Option<Vec<Remedy>> {
-    let (container, file) = (case.container()?, case.fact("file")?);
+    let container = case.container()?;
+let file = case.fact("file")?;
     let label = case.target.label(container.name);
     let replaceable = replaceable_directory(file);
     let parent = Some(parent(file)).filter(|parent| !parent.is_empty());

@@ -21,12 +21,11 @@ const MEBIBYTE: i64 = 1 << 20;
 
 /// Renames a misspelt variable. One from `envFrom` is repeated under the right name.
 pub(super) fn variable_name(case: &Case<'_>) -> Option<Vec<Remedy>> {
-    let (container, wanted, near) = (
-        case.container()?,
-        case.fact("variable")?,
-        case.fact("near")?,
-    );
-    let (env, label) = (container.field(&["env"]), case.target.label(container.name));
+    let container = case.container()?;
+let wanted = case.fact("variable")?;
+let near = case.fact("near")?;
+    let env = container.field(&["env"]);
+let label = case.target.label(container.name);
     let variable = env.clone().item("name", near);
 
     Some(vec![
@@ -80,7 +79,8 @@ pub(super) fn split_command(case: &Case<'_>) -> Option<Vec<Remedy>> {
 
 /// Writes a memory limit in mebibytes, and a request that has the same mistake.
 pub(super) fn memory_unit(case: &Case<'_>) -> Option<Vec<Remedy>> {
-    let (container, meant) = (case.container()?, case.fact("meant")?);
+    let container = case.container()?;
+let meant = case.fact("meant")?;
     let field = |key: &str| container.field(&["resources", key, "memory"]);
     let mut edits = vec![set(field("limits"), meant)];
     let request = quantity(case.target.at(&field("requests")));

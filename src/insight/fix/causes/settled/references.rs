@@ -74,7 +74,8 @@ let missing = case.fact("service")?;
 
 pub(super) fn scale_target(case: &Case<'_>) -> Option<Vec<Remedy>> {
     let scaled = &case.target.manifest["spec"]["scaleTargetRef"];
-    let (kind, name) = (scaled["kind"].as_str()?, scaled["name"].as_str()?);
+    let kind = scaled["kind"].as_str()?;
+let name = scaled["name"].as_str()?;
     Some(rename(case, kind, name, &[("scaleTargetRef", "name")]))
 }
 
@@ -182,8 +183,10 @@ pub(super) fn unread_keys(case: &Case<'_>) -> Option<NoFix> {
 /// Offers to read a refused password from the server's Secret key. Changing the value of the
 /// client's own key may be right too.
 pub(super) fn password(case: &Case<'_>) -> Option<Vec<Remedy>> {
-    let (container, variable) = (case.container()?, case.fact("variable")?);
-    let (secret, key) = (case.fact("server_secret")?, case.fact("server_key")?);
+    let container = case.container()?;
+let variable = case.fact("variable")?;
+    let secret = case.fact("server_secret")?;
+let key = case.fact("server_key")?;
     let item = container.field(&["env"]).item("name", variable);
     let reference = item.keys(&["valueFrom", "secretKeyRef"]);
     let own = case.target.at(&reference).get("name").map(text)?;

@@ -75,10 +75,8 @@ fn way(request: &Request<'_>, placement: &Placement) -> Result<Step, String> {
     } else {
         (Some(copy), request.copies.content_of(copy))
     };
-    let (key, is_in_place) = (
-        new_name(request, placement)?,
-        *placement == Placement::InPlace,
-    );
+    let key = new_name(request, placement)?;
+let is_in_place = *placement == Placement::InPlace;
     request.check_unreserved(&key)?;
     let namespace = NamespacePlan::of(request.inputs, &key.namespace, None);
     if namespace.state == NamespaceState::Terminating {
@@ -305,7 +303,8 @@ fn new_pvc(
     if volume_mode.is_none() {
         assumed.push("the original's volume mode is not recorded: Filesystem is used".into());
     }
-    let (title, bytes) = (request.title(), size.bytes());
+    let title = request.title();
+let bytes = size.bytes();
     let text =
         format!("it creates PVC {key} ({bytes}, StorageClass {class}) with the data of {title}");
     impact.push(ImpactLine::new(ImpactLevel::Plain, text));

@@ -116,10 +116,8 @@ impl SnapshotRestore {
         created: &mut Vec<String>,
     ) -> Result<(), WaitResult> {
         for object in self.objects() {
-            let (object, kind) = (
-                self.create(session, object).await?,
-                text_at(object, "/kind"),
-            );
+            let kind = text_at(object, "/kind");
+let object = self.create(session, object).await?;
             created.push(format!("{kind} {}", name(&object)));
             match kind {
                 "VolumeSnapshot" => self.wait_for_import(session, &object).await?,

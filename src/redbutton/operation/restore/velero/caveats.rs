@@ -71,8 +71,10 @@ impl Part<'_> {
 
     /// The lines about what the Backup holds, and what may keep Velero from restoring it.
     pub(super) fn backup_lines(&self, restore: &VeleroRestore) -> Vec<ImpactLine> {
-        let (request, backup) = (self.request, self.request.copy);
-        let (inventory, restores_all) = (request.inventory(), restore.swaps.is_empty());
+        let request = self.request;
+let backup = self.request.copy;
+        let inventory = request.inventory();
+let restores_all = restore.swaps.is_empty();
         let mut lines = vec![request.copy_line()];
 
         let pvcs: Vec<&Text> = self.pvcs().collect();

@@ -53,7 +53,8 @@ struct Part<'a> {
 }
 
 pub(super) fn ways(request: &Request<'_>) -> Ways {
-    let (inventory, backup) = (request.inventory(), request.copy);
+    let inventory = request.inventory();
+let backup = request.copy;
     if !inventory.is_listed("PodVolumeBackup") {
         let reason = "the PodVolumeBackups were not read, so it is not known into which volumes Velero would write";
         return vec![Err(reason.into())];
@@ -188,7 +189,8 @@ impl Part<'_> {
 
     /// Restores what the namespace lacks, including its workloads.
     fn missing_objects(&self, has_namespace: bool) -> Result<Step, String> {
-        let (request, namespace) = (self.request, &self.namespace);
+        let request = self.request;
+let namespace = &self.namespace;
         let effect = if has_namespace {
             format!(
                 "it creates the objects of {} that are missing in namespace {namespace}, also those that were deleted on purpose; objects that exist stay as they are",
@@ -220,7 +222,8 @@ impl Part<'_> {
         let Some(name) = &volume.pvc else {
             return Ok(true);
         };
-        let (inventory, pvc) = (self.request.inventory(), self.key(name));
+        let inventory = self.request.inventory();
+let pvc = self.key(name);
         let kinds = [
             WorkloadKind::Deployment,
             WorkloadKind::StatefulSet,
@@ -240,7 +243,8 @@ impl Part<'_> {
 
     /// Restores only the data of these PVCs, in a namespace that lasts until they are swapped in.
     fn swapped_in(&self, wanted: &[Text]) -> Result<Step, String> {
-        let (request, inventory) = (self.request, self.request.inventory());
+        let request = self.request;
+let inventory = self.request.inventory();
         let into = unused_name(&self.namespace, "restoring", |name| {
             inventory.namespaces.find("", name).is_some()
         });
@@ -274,7 +278,8 @@ impl Part<'_> {
 
     /// The rule that gives the copy of a PVC the present size, and a node if no pod will choose one.
     fn fit_pvc(&self, name: &Text) -> Value {
-        let (key, mut patch) = (self.key(name), json!({}));
+        let key = self.key(name);
+let mut patch = json!({});
         let present = self.request.inventory().claims.get(&key);
         if let Some(pvc) = present {
             let size = pvc.requested.max(pvc.capacity).value().to_string();
@@ -294,7 +299,8 @@ impl Part<'_> {
     }
 
     fn beside(&self, name: Option<&Text>) -> Result<Step, String> {
-        let (namespace, inventory) = (&self.namespace, self.request.inventory());
+        let namespace = &self.namespace;
+let inventory = self.request.inventory();
         let exists = |name: &str| inventory.namespaces.find("", name).is_some();
         let into = name
             .cloned()
@@ -363,7 +369,8 @@ impl Part<'_> {
         if self.file_copies().next().is_some() {
             resources.extend(PODS);
         }
-        let (mut restore, new) = (self.restore(), NewNamespace::plan(self, into, rules));
+        let mut restore = self.restore();
+let new = NewNamespace::plan(self, into, rules);
         restore.pvcs = wanted.iter().cloned().collect();
         restore
             .file_copies
@@ -389,7 +396,8 @@ impl Part<'_> {
             Some(pvc) => pvc.to_string(),
             None => format!("--namespace={}", self.namespace),
         };
-        let (subject, backup) = (shell_word(&subject), shell_word(request.copy.meta.name()));
+        let subject = shell_word(&subject);
+let backup = shell_word(request.copy.meta.name());
         let command = format!("redbutton volumes restore {subject} --backup {backup}");
         match restore.swaps.is_empty() {
             true => format!("{command} --as {}", shell_word(&restore.into)),

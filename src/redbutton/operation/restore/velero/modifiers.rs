@@ -75,7 +75,8 @@ pub(super) fn only_files(volumes: &[CopiedVolume], wanted: &[Text], idle: Idle) 
 /// same mounts. Each copied volume comes with its PVC if it is wanted.
 fn only_helper(pod: &str, copied: &[(&Text, Option<&Text>)], idle: Idle) -> Value {
     const HELPER: &str = "/spec/initContainers/0";
-    let (mut volumes, mut mounts) = (Vec::new(), Vec::new());
+    let mut volumes = Vec::new();
+let mut mounts = Vec::new();
     for (name, pvc) in copied {
         volumes.push(match pvc {
             Some(pvc) => json!({"name": name, "persistentVolumeClaim": {"claimName": pvc}}),

@@ -46,7 +46,8 @@ impl NewNamespace {
             .collect();
         let ranges = NamespacePlan::of(inputs, &part.namespace, None).ranges;
         let metadata = json!({"name": name, "labels": labels, "annotations": ranges});
-        let (inventory, time) = (inputs.inventory, inputs.now.strftime("%Y%m%d-%H%M%S"));
+        let inventory = inputs.inventory;
+let time = inputs.now.strftime("%Y%m%d-%H%M%S");
         let pvcs = inventory.claims.in_namespace(&part.namespace);
         let pods = inventory.pods.in_namespace(&part.namespace);
         let originals = pvcs.map(|pvc| &pvc.meta).chain(pods.map(|pod| &pod.meta));

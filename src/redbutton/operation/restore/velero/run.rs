@@ -375,7 +375,8 @@ impl VeleroRestore {
             }
             result => result?,
         };
-        let (restore, namespace) = (name(&created), text_at(&created, "/metadata/namespace"));
+        let restore = name(&created);
+let namespace = text_at(&created, "/metadata/namespace");
         let title = format!("Restore {restore}");
         let read = || self.progress(session, restore);
         let ended = session.wait_for(&title, STEP_TIMEOUT, read).await;
@@ -486,10 +487,8 @@ fn copied(transfer: &Value) -> String {
 
 /// Describes what a transfer that has not started waits for.
 async fn awaited(session: &Session<'_>, transfer: &Value) -> Result<String, RequestError> {
-    let (namespace, pod) = (
-        text_at(transfer, "/spec/pod/namespace"),
-        text_at(transfer, "/spec/pod/name"),
-    );
+    let namespace = text_at(transfer, "/spec/pod/namespace");
+let pod = text_at(transfer, "/spec/pod/name");
     let by_agent = format!("{} waits for Velero's node agent", volume_of(transfer));
     if pod.is_empty() {
         let [namespace, name] = ["namespace", "pvc"]

@@ -110,7 +110,8 @@ fn of_contents(
     resource: &AppResource,
     object: Option<&Object>,
 ) {
-    let (kind, name) = (&resource.kind, &resource.name);
+    let kind = &resource.kind;
+let name = &resource.name;
     if matches!(&**kind, "Namespace" | CRD) {
         plan.raise_tier(Tier::Catastrophe);
         let text = format!("{kind} {name}: all of its objects are deleted too");
@@ -131,7 +132,8 @@ pub(in crate::redbutton::planner::impact) fn of_possible(
     reason: &str,
     add_deletions: impl FnOnce(&mut OperationPlan),
 ) {
-    let (tier, existing_lines) = (plan.tier, plan.impact.len());
+    let tier = plan.tier;
+let existing_lines = plan.impact.len();
     let pvcs = plan.deleted_pvcs().count();
     let certainty = plan.certainty;
     plan.certainty = certainty.max(Certainty::Possible);
@@ -182,7 +184,8 @@ fn may_hold_data(resource: &AppResource) -> bool {
 /// Data that cannot be inspected has no proven backup.
 pub(super) fn of_uninspectable(plan: &mut OperationPlan, resource: &AppResource) {
     plan.require_override(DataAtRisk::Lost);
-    let (kind, name) = (&resource.kind, &resource.name);
+    let kind = &resource.kind;
+let name = &resource.name;
     let text = format!("{kind} {name}: its data and backups cannot be checked from here");
     plan.add_impact(ImpactLevel::Loss, text);
 }

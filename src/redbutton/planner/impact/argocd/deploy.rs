@@ -192,7 +192,8 @@ impl<'a> Deploy<'a> {
                 {
                     continue;
                 }
-                let (name, pvc) = (&user.key.name, &object.key.name);
+                let name = &user.key.name;
+let pvc = &object.key.name;
                 let text = if user.kind == Kind::Vm.as_str()
                     && cx.inventory.vmis.get(&user.key).is_some()
                 {
@@ -259,7 +260,9 @@ impl<'a> Deploy<'a> {
                 deletion::of_resources(plan, cx, app, self.prunable(cx));
             });
         }
-        let (mut recreated, mut forced, mut others) = (Vec::new(), Vec::new(), Vec::new());
+        let mut recreated = Vec::new();
+let mut forced = Vec::new();
+let mut others = Vec::new();
         for resource in self.applied() {
             self.add_applied(plan, cx, resource);
             match self.fate_when_applied(cx, resource) {
@@ -363,7 +366,8 @@ impl<'a> Deploy<'a> {
             let set = self.stateful_set(cx, resource);
             let pvcs = set.map_or_else(Vec::new, |set| pvcs_outside(cx, &set, &(start..end)));
             if !pvcs.is_empty() {
-                let (name, replicas) = (&resource.name, end - start);
+                let name = &resource.name;
+let replicas = end - start;
                 let text =
                     format!("StatefulSet {name} is scaled to {replicas} with whenScaled: Delete");
                 plan.add_impact(ImpactLevel::Loss, text);

@@ -189,7 +189,8 @@ pub(super) fn of_unknown_change(
 }
 
 fn pods_of<'a>(cx: &ImpactContext<'a>, workload: &'a Workload) -> Vec<&'a Pod> {
-    let (inventory, meta) = (cx.inventory, &workload.meta);
+    let inventory = cx.inventory;
+let meta = &workload.meta;
     let sets = inventory.replica_sets.in_namespace(meta.namespace());
     let sets = sets.filter(|set| set.meta.controller().is_some_and(|owner| owner.uid == meta.uid));
     let owners = sets.map(|set| &set.meta).chain([meta]);

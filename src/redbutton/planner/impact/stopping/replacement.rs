@@ -28,7 +28,8 @@ pub(super) fn of(
     pod: &Pod,
     forecast: &Forecast,
 ) -> Predicted {
-    let (inventory, namespace) = (cx.inventory, pod.meta.namespace());
+    let inventory = cx.inventory;
+let namespace = pod.meta.namespace();
     let reference = pod
         .meta
         .controller()
@@ -134,7 +135,8 @@ fn missing_object(
     namespace: &str,
     spec: &PodSpec,
 ) -> Option<Blocker> {
-    let (inventory, mut found) = (cx.inventory, None);
+    let inventory = cx.inventory;
+let mut found = None;
     for object in required_by(namespace, spec) {
         let name = &object.key.name;
         match (inventory.exists(&object), inventory.object(&object)) {

@@ -96,7 +96,8 @@ fn usage(nth: usize, seed: usize) -> PodUsage {
 fn check(fixture: &mut Fixture, options: &ListOptions<'_>) -> Result<(), TestCaseError> {
     let rows = |fixture: &mut Fixture| {
         let names = fixture.names(options);
-        let (source, list) = (fixture.source(), &fixture.list);
+        let source = fixture.source();
+let list = &fixture.list;
         let levels = (0..list.len()).map(|at| list.row(&source, at, &[]).unwrap().level);
         let levels: Vec<Level> = levels.collect();
         (names, levels, list.unfiltered(), fixture.filter.is_fuzzy())

@@ -70,7 +70,9 @@ impl<'a> Site<'a> {
     /// The first call waits for the pod, fills the volume, and deletes the PVC if the shape says so.
     pub fn written(&self) -> &Written {
         self.written.get_or_init(|| {
-            let (stage, name, workload) = (self.stage, &self.name, self.shape.workload);
+            let stage = self.stage;
+let name = &self.name;
+let workload = self.shape.workload;
             let pvc = if workload == "sts" {
                 "data-db-0"
             } else {
@@ -94,7 +96,8 @@ impl<'a> Site<'a> {
 
     /// Restarts the workload without the program, and waits until the data is gone.
     pub fn lose_data(self) {
-        let (written, name) = (self.written(), &self.name);
+        let written = self.written();
+let name = &self.name;
         self.stage
             .run(&format!("kubectl rollout restart deploy -n {name}"));
         written.wait_until_deleted();

@@ -229,7 +229,8 @@ impl<'a> Tenant<'a> {
         let files = [&files[..], more_files].concat();
         let app = TestApp::with_files(&stage.argo, name, "app", &files).await;
         app.git(&["branch", "--quiet", "--set-upstream-to=origin/main"]);
-        let (url, checkout) = (app.git(&["remote", "get-url", "origin"]), app.checkout());
+        let url = app.git(&["remote", "get-url", "origin"]);
+let checkout = app.checkout();
         stage.configure(&format!(
             "[[repository]]\nurl = {url:?}\ncheckout = {checkout:?}"
         ));
@@ -290,7 +291,8 @@ impl<'a> Tenant<'a> {
             Interference::PvcAdded => self.add_pvc("late").await,
             Interference::SnapshotDeleted => {
                 let path = format!("{}/{DATA}", snapshots(&self.name));
-                let (cluster, options) = (&self.stage.argo.cluster, json!({}));
+                let cluster = &self.stage.argo.cluster;
+let options = json!({});
                 let deleted = cluster.request("DELETE", &path, "application/json", &options);
                 deleted.await.unwrap();
             }

@@ -199,7 +199,8 @@ async fn play(
     site.commit(&files(&good, &site, None));
     site.git(&["tag", TAG]);
     site.deploy().await;
-    let (mut endings, mut mistakes) = (Vec::new(), Vec::new());
+    let mut endings = Vec::new();
+let mut mistakes = Vec::new();
     for _ in 0..breaks {
         assert!(
             site.becomes_healthy().await,
@@ -317,7 +318,8 @@ async fn the_default_fix_brings_back_all_that_worked() {
         .collect()
         .await;
     let (endings, mistakes): (Vec<_>, Vec<_>) = results.into_iter().unzip();
-    let (endings, mistakes) = (endings.concat(), mistakes.concat());
+    let endings = endings.concat();
+let mistakes = mistakes.concat();
     let mut counts = BTreeMap::<&str, usize>::new();
     endings
         .iter()

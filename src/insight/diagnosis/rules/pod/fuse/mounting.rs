@@ -99,7 +99,8 @@ fn match_helper_error(cx: &mut Context<'_>, pod: &Pod, status: &ContainerStatus)
 
 /// Quotes the clean exit of a container whose last command puts itself in the background.
 fn exit_as_daemon(pod: &Pod, mount: &FuseMount<'_>, status: &ContainerStatus) -> Option<Evidence> {
-    let (command, end) = (mount.command.as_ref()?, status.last_termination()?);
+    let command = mount.command.as_ref()?;
+let end = status.last_termination()?;
     let path = format!("{}.exitCode", log_tail::termination_path(status));
     (command.is_last && command.has_flag("--daemon") && end.exit_code == 0)
         .then(|| field(&pod.reference(), &path, "0"))

@@ -77,7 +77,8 @@ fn report<'a>(
     obstacle: Obstacle<'a>,
     since: Mark,
 ) {
-    let (sidecar, reader) = (&*mount.container.name, &*obstacle.reader.name);
+    let sidecar = &*mount.container.name;
+let reader = &*obstacle.reader.name;
     cx.fail(
         format!("{reader} cannot use the mount of {sidecar}"),
         &obstacle.evidence.quote,
@@ -108,7 +109,8 @@ fn report<'a>(
 
 /// Returns the volume mount of a container that has the mount point, or else a directory below it.
 fn way_to<'a>(mount: &FuseMount<'_>, container: &'a Container) -> Option<&'a Mount> {
-    let (holder, path) = (mount.holder?, mount.path_in_volume());
+    let holder = mount.holder?;
+let path = mount.path_in_volume();
     let is_above = |own: &Mount| {
         path.as_ref().map_or(own.sub_path.is_empty(), |path| {
             path.starts_with(&*own.sub_path)
@@ -224,7 +226,8 @@ fn not_allowed<'a>(
     mount: &FuseMount<'a>,
     (reader, own): Reader<'a>,
 ) -> Option<Obstacle<'a>> {
-    let (sidecar, command) = (mount.container, mount.command.as_ref()?);
+    let sidecar = mount.container;
+let command = mount.command.as_ref()?;
     let user = |container: &Container| {
         container
             .security

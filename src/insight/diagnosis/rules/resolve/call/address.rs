@@ -63,7 +63,8 @@ pub(super) fn slow(call: &Call<'_>) -> Lead {
 
 /// Returns the setting with the port of an address: often one beside that with its host.
 fn port_setting<'f>(failure: &'f Failure<'_>, target: &Target<'f>) -> Option<&'f Setting> {
-    let (port, host) = (target.at.port?.to_string(), target.setting);
+    let port = target.at.port?.to_string();
+let host = target.setting;
     let beside = host.and_then(|host| failure.settings.port_beside(host));
     let mut near = host.into_iter().chain(beside);
     let near = near.find(|setting| has_word(setting.text(), &port));
@@ -95,7 +96,8 @@ fn service_with_port<'a>(
     failure: &Failure<'_>,
     port: Option<i32>,
 ) -> Option<&'a Arc<Service>> {
-    let (pod, services) = (failure.pod, &cx.inventory().services);
+    let pod = failure.pod;
+let services = &cx.inventory().services;
     let all = services.in_namespace(pod.meta.namespace());
     let mut all = all.filter(|service| !callee::selects(service, pod) && ports::serves(service, port));
     let first = all.next()?;
@@ -105,7 +107,9 @@ fn service_with_port<'a>(
 
 /// Loopback reaches only the containers of the same pod.
 fn loopback(cx: &Context<'_>, failure: &Failure<'_>, target: &Target<'_>) -> Option<Lead> {
-    let (pod, endpoint, setting) = (failure.pod, &target.at, target.setting);
+    let pod = failure.pod;
+let endpoint = &target.at;
+let setting = target.setting;
     let mut siblings = Vec::new();
     for container in pod.spec.all_containers() {
         let heard = listeners::of(cx, pod, container).into_iter();
@@ -137,7 +141,8 @@ fn loopback(cx: &Context<'_>, failure: &Failure<'_>, target: &Target<'_>) -> Opt
             .quoting([field(&service.reference(), "spec.ports[].port", served)]);
         return Some(lead.checked(checked));
     }
-    let (wrong, with_port) = (endpoint.port?, port_setting(failure, target));
+    let wrong = endpoint.port?;
+let with_port = port_setting(failure, target);
     let corrections: Vec<_> = siblings
         .iter()
         .filter_map(|(_, (port, _))| with_port?.corrected(wrong, port))
@@ -172,7 +177,9 @@ fn local_socket(cx: &Context<'_>, failure: &Failure<'_>) -> Option<Lead> {
 
 /// Reports a fixed IP address in the range of the cluster's Services or pods that none of them has.
 fn stale_ip(cx: &Context<'_>, failure: &Failure<'_>, target: &Target<'_>) -> Option<Lead> {
-    let (ip, setting, pod) = (target.at.ip()?, target.setting?, failure.pod);
+    let ip = target.at.ip()?;
+let setting = target.setting?;
+let pod = failure.pod;
     let service = service_with_port(cx, failure, target.at.port)?;
     let is_near = |other: &Text| {
         let other = other.parse::<Ipv4Addr>();
@@ -213,13 +220,15 @@ fn more_than_host(failure: &Failure<'_>) -> Option<Lead> {
 
 /// Explains why a name has no DNS record. Returns `None` if it should have one.
 pub(super) fn unknown_name(cx: &Context<'_>, call: &Call<'_>, target: &Target<'_>) -> Option<Lead> {
-    let (host, setting) = (&*target.at.host, target.setting);
+    let host = &*target.at.host;
+let setting = target.setting;
     if let Some(lead) = pod_name(cx, target) {
         return Some(lead);
     }
     let service = if target.key.is_some() { target.service.as_ref() } else { None };
     if let Some(alias) = service.filter(|service| !service.external_name.is_empty()) {
-        let (object, name) = (alias.reference(), &*alias.external_name);
+        let object = alias.reference();
+let name = &*alias.external_name;
         let lead = Lead::new(causes::SERVICE_NOT_FOUND, confidence::STRONG)
             .with("host", name)
             .with("setting", format!("spec.externalName of Service {host}"))
@@ -252,14 +261,17 @@ pub(super) fn unknown_name(cx: &Context<'_>, call: &Call<'_>, target: &Target<'_
 
 /// The pod of a StatefulSet has a DNS record only under the headless Service in its `serviceName`.
 fn pod_name(cx: &Context<'_>, target: &Target<'_>) -> Option<Lead> {
-    let (host, key, inventory) = (&target.at.host, target.key.as_ref()?, cx.inventory());
+    let host = &target.at.host;
+let key = target.key.as_ref()?;
+let inventory = cx.inventory();
     let pod = host.split('.').next().filter(|pod| *key.name != **pod)?;
     let set = addresses::stateful_set_of(pod, inventory, &key.namespace)?;
     let is_headless = |service: &&Arc<Service>| service.cluster_ip == "None";
     let governing = inventory.services.find(&key.namespace, &set.service);
     let declared = field(&set.reference(), "spec.serviceName", &*set.service);
     if governing.filter(is_headless).is_some() {
-        let (called, meant) = (format!(".{}", key.name), format!(".{}", set.service));
+        let called = format!(".{}", key.name);
+let meant = format!(".{}", set.service);
         let lead = Lead::new(causes::SERVICE_NOT_FOUND, confidence::STRONG)
             .changing(target.setting)
             .correcting(target.setting.and_then(|setting| setting.corrected(&called, &meant)))
@@ -285,8 +297,11 @@ fn pod_name(cx: &Context<'_>, target: &Target<'_>) -> Option<Lead> {
 /// with the same name in another namespace, or the only one with the port. Without an error, only
 /// the first counts.
 pub(super) fn intended(cx: &Context<'_>, call: &Call<'_>, target: &Target<'_>) -> Option<String> {
-    let (host, port, pod) = (&target.at.host, target.at.port, call.failure.pod);
-    let (name, services) = (host.split('.').next()?, &cx.inventory().services);
+    let host = &target.at.host;
+let port = target.at.port;
+let pod = call.failure.pod;
+    let name = host.split('.').next()?;
+let services = &cx.inventory().services;
     let has_error = call.tie != Tie::Declared;
     let used = addresses::in_spec(&pod.spec);
     let alike = services.in_namespace(pod.meta.namespace()).find(|service| {
@@ -337,7 +352,8 @@ let Some(key) = target.key.as_ref() else {
     if backend.desired == 0 || index.services(&backend.template_labels).next().is_some() {
         return false;
     }
-    let (object, services) = (backend.reference(), &cx.inventory().services);
+    let object = backend.reference();
+let services = &cx.inventory().services;
     let service = cx.look_up(Kind::Service, services, key);
     let values = Comparison::absent(call.failure.signal.evidence(), &service);
     let cause = causes::SERVICE_MISSING;
@@ -348,7 +364,8 @@ let Some(key) = target.key.as_ref() else {
 /// Resolves an error about the scheme of a URL to the setting with that URL.
 fn wrong_scheme(call: &Call<'_>) -> Option<Lead> {
     let mut all = call.targets.iter().filter_map(|target| {
-        let (setting, host) = (target.setting?, &target.at.host);
+        let setting = target.setting?;
+let host = &target.at.host;
         let is_bare = setting.variable().is_some() && !setting.text().contains("://");
         let (runbook, correction) = match call.fault {
             Fault::NotTls => (
@@ -376,7 +393,8 @@ fn rejects_probe(failure: &Failure<'_>) -> Option<Lead> {
         "allowed_hosts",
         "trusted domain",
     ];
-    let (error, ip) = (&failure.error, &failure.pod.ip);
+    let error = &failure.error;
+let ip = &failure.pod.ip;
     let mut probes = ports::probes(failure.container);
     let (name, _) = probes.find(|(_, probe)| matches!(probe.action, ProbeAction::Http(..)))?;
     (error.has(&ABOUT_HOST) && has_word(&error.text, ip)).then(|| {

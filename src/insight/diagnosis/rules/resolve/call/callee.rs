@@ -56,7 +56,8 @@ impl<'f> Target<'f> {
         at: Endpoint,
         setting: Option<&'f Setting>,
     ) -> Self {
-        let (inventory, namespace) = (cx.inventory(), pod.meta.namespace());
+        let inventory = cx.inventory();
+let namespace = pod.meta.namespace();
         let mut key = addresses::service_of(&at.host, inventory, namespace);
         if key.is_some() && is_local(cx, pod, &at) { key = None; }
         let look_up = |key| inventory.look_up(Kind::Service, &inventory.services, key);
@@ -184,7 +185,8 @@ fn hides_address(failure: &Failure<'_>) -> bool {
 
 /// Returns the addresses in a container's settings that it may connect to.
 pub(super) fn configured<'f>(cx: &Context<'_>, failure: &'f Failure<'f>) -> Vec<Target<'f>> {
-    let (pod, settings) = (failure.pod, failure.settings);
+    let pod = failure.pod;
+let settings = failure.settings;
     let bare = settings.iter().filter_map(|setting| {
         let host = setting.variable().map(|_| setting.text().to_owned())?;
         cx.inventory().services.find(pod.meta.namespace(), &host)?;

@@ -45,7 +45,8 @@ pub(super) fn examine(cx: &mut Context<'_>, call: &Call<'_>) -> bool {
 }
 
 fn compare(cx: &Context<'_>, call: &Call<'_>) -> Option<Lead> {
-    let (failure, service) = (call.failure, call.server()?);
+    let failure = call.failure;
+let service = call.server()?;
     let pods = workloads::pods_behind(cx, &service.meta.key);
     let pod = pods
         .first()

@@ -153,7 +153,8 @@ fn wrong_address(
 }
 
 fn unresolved(cx: &mut Context<'_>, call: &Call<'_>) -> bool {
-    let (pod, signal) = (call.failure.pod, call.failure.signal);
+    let pod = call.failure.pod;
+let signal = call.failure.signal;
     let target = call.target();
     let host = target.map_or("", |target| &target.at.host);
     let service = target.and_then(|target| target.service.as_deref());

@@ -53,8 +53,11 @@ pub(super) fn any_down(cx: &mut Context<'_>, call: &Call<'_>) -> bool {
 }
 
 fn is_down(cx: &mut Context<'_>, call: &Call<'_>, service: &Service, port: Option<i32>) -> bool {
-    let (client, line) = (call.failure.pod, call.failure.signal.evidence());
-    let (object, key, before) = (service.reference(), &service.meta.key, cx.findings.mark());
+    let client = call.failure.pod;
+let line = call.failure.signal.evidence();
+    let object = service.reference();
+let key = &service.meta.key;
+let before = cx.findings.mark();
     if service.selector.is_empty() || !cx.is_read(Kind::Pod, &key.namespace) {
         return false;
     }
@@ -73,8 +76,10 @@ fn is_down(cx: &mut Context<'_>, call: &Call<'_>, service: &Service, port: Optio
         &state,
     );
     if let Some(since) = recovery(call, &backends) && call.server().is_some() {
-        let (cause, facts) = (causes::DEPENDENCY_IS_BACK, [("service", &*key.name)]);
-        let (values, own) = (Comparison::between(line, since), client.reference());
+        let cause = causes::DEPENDENCY_IS_BACK;
+let facts = [("service", &*key.name)];
+        let values = Comparison::between(line, since);
+let own = client.reference();
         cx.confirm(
             values,
             cause,
@@ -126,7 +131,8 @@ for owner in owners {
             true => confidence::GUESS,
             false => call.confidence().min(confidence::CONFIRMED),
         };
-        let (cause, facts) = (causes::DEPENDENCY_REFUSED, [("service", &*key.name)]);
+        let cause = causes::DEPENDENCY_REFUSED;
+let facts = [("service", &*key.name)];
         cx.confirm(values, cause, &object, confidence, Vec::new(), &facts);
     }
     is_explained || ready == 0
@@ -157,7 +163,8 @@ pub(super) fn explain(
     objects: &[ObjectRef],
     before: Mark,
 ) -> bool {
-    let (client, signal) = (call.failure.pod.reference(), call.failure.signal);
+    let client = call.failure.pod.reference();
+let signal = call.failure.signal;
     let is_about = |found: &&Finding| {
         let mut objects = objects.iter();
         found.cause != causes::DEPENDENCY_REFUSED
@@ -189,7 +196,8 @@ pub(super) fn explain(
 
 /// Reports a client that cannot reach a Service although its pods are ready.
 pub(super) fn reachable(cx: &mut Context<'_>, call: &Call<'_>) -> bool {
-    let (client, signal) = (call.failure.pod.reference(), call.failure.signal);
+    let client = call.failure.pod.reference();
+let signal = call.failure.signal;
 let Some(service) = call.server() else { return false; };
 if call.tie != Tie::Named || ready_pods(cx, call, service).is_empty() { return false; }
     // An error that a runbook knows is the server's answer.
@@ -202,10 +210,8 @@ if call.tie != Tie::Named || ready_pods(cx, call, service).is_empty() { return f
     }
     let ports = ports::format_service_ports(service);
     let served = field(&service.reference(), "spec.ports[].port", &ports);
-    let (cause, evidence) = (
-        causes::DEPENDENCY_UNREACHABLE,
-        vec![signal.evidence(), served],
-    );
+    let cause = causes::DEPENDENCY_UNREACHABLE;
+let evidence = vec![signal.evidence(), served];
     let facts = [("host", &**service.meta.name()), ("ports", &*ports)];
     cx.report(cause, &client, confidence::SUPPORTED, evidence, &facts);
     false
@@ -252,7 +258,8 @@ pub(super) fn answered(cx: &mut Context<'_>, call: &Call<'_>) -> bool {
     }
     for service in call.services() {
         for pod in ready_pods(cx, call, service) {
-            let (object, before) = (pod.reference(), cx.findings.mark());
+            let object = pod.reference();
+let before = cx.findings.mark();
             let logs = repeated_errors::running_logs(cx, &pod);
             let mut failures = logs.iter().flat_map(|log| log.failures(cx));
             let is_failing = failures.any(|own| accounts_for(call, own));
@@ -279,10 +286,8 @@ fn accounts_for(call: &Call<'_>, own: &Repeated) -> bool {
         let words = words.filter(|word| !word.is_empty() && word.chars().all(char::is_alphabetic));
         words.map(str::to_owned).collect()
     };
-    let (theirs, ours) = (
-        words(&own.entry.message()),
-        words(&call.failure.signal.text),
-    );
+    let theirs = words(&own.entry.message());
+let ours = words(&call.failure.signal.text);
     let is_shared = |run: &[String]| ours.windows(SHARED_WORDS).any(|same| same == run);
     match call.status {
         Some(500..) => own.course.template.is_request || call.tie == Tie::Named,
@@ -314,7 +319,8 @@ fn last_errors(cx: &mut Context<'_>, call: &Call<'_>, server: &Pod) {
                 ("status", &*status),
                 ("error", &*entry.message()),
             ];
-            let (cause, evidence) = (causes::SERVER_ANSWERS_ERROR, vec![signal(entry).evidence()]);
+            let cause = causes::SERVER_ANSWERS_ERROR;
+let evidence = vec![signal(entry).evidence()];
             return cx.report(
                 cause,
                 &server.reference(),

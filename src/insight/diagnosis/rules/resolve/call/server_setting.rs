@@ -50,7 +50,8 @@ const fn describe(limit: Limit) -> (&'static str, &'static [&'static str]) {
 /// Attributes an error about a limit to the server that has it, which may be the pod itself.
 pub(super) fn limit(cx: &mut Context<'_>, call: &Call<'_>, limit: Limit) -> bool {
     let (runbook, names) = describe(limit);
-    let (pod, signal) = (call.failure.pod, call.failure.signal);
+    let pod = call.failure.pod;
+let signal = call.failure.signal;
     let sets_it = |setting: &&Setting| {
         let text = similar::letters(setting.variable().unwrap_or(setting.text()));
         names.iter().any(|name| text.contains(name))
@@ -112,7 +113,8 @@ fn witness(
     call: &Call<'_>,
     is_same: impl Fn(&str) -> bool,
 ) -> Option<(Arc<Pod>, Evidence)> {
-    let (inventory, namespace) = (cx.inventory(), call.failure.pod.meta.namespace());
+    let inventory = cx.inventory();
+let namespace = call.failure.pod.meta.namespace();
     if call.tie == Tie::Named {
         return None;
     }
@@ -156,7 +158,8 @@ pub(super) fn certificate(cx: &mut Context<'_>, call: &Call<'_>) -> bool {
 
 /// Returns the Secret with the certificate of the server, and the field that refers to it.
 fn served_secret(cx: &Context<'_>, call: &Call<'_>) -> Option<(ObjectRef, Evidence)> {
-    let (host, service) = (&call.target()?.at.host, call.server()?);
+    let host = &call.target()?.at.host;
+let service = call.server()?;
     let namespace = service.meta.namespace();
     let secret = |name: &str| Kind::Secret.at(&Key::new(namespace, name));
     let mut ingresses = cx.inventory().ingresses.in_namespace(namespace);

@@ -13,7 +13,8 @@ const BAD_VALUE: [&str; 9] = [
 
 /// Finds the Service whose injected variable or value appears in an error about a bad value.
 pub(super) fn injected(cx: &Context<'_>, failure: &Failure<'_>) -> Option<Lead> {
-    let (text, namespace) = (&failure.error.text, failure.pod.meta.namespace());
+    let text = &failure.error.text;
+let namespace = failure.pod.meta.namespace();
     if failure.pod.spec.disables_service_links || !failure.error.has(&BAD_VALUE) {
         return None;
     }
@@ -26,7 +27,8 @@ pub(super) fn injected(cx: &Context<'_>, failure: &Failure<'_>) -> Option<Lead> 
         let name = variable.strip_suffix("_port")?.replace('_', "-");
         cx.inventory().services.find(namespace, &name).cloned()
     })?;
-    let (name, ip) = (service.meta.name(), &service.cluster_ip);
+    let name = service.meta.name();
+let ip = &service.cluster_ip;
     let variable = format!("{}_PORT", name.to_uppercase().replace('-', "_"));
     let value = format!("{variable}=tcp://{ip}:{}", service.ports.first()?.port);
     let is_injected = service.meta.namespace() == namespace

@@ -78,12 +78,14 @@ fn doubtful(cx: &mut Context<'_>, pod: &Pod, address: &Address) -> Option<bool> 
         Some(Signal::entry("log:app", &key, entry, None))
     });
     let tie = error.as_ref().map_or(Tie::Declared, |_| Tie::Named);
-    let (object, text) = (pod.reference(), address.endpoint().to_string());
+    let object = pod.reference();
+let text = address.endpoint().to_string();
     let signal = error.unwrap_or_else(|| Signal::field(&object, "field", &address.path(), text));
     let failure = Failure::new(pod, container, &settings, &signal);
     let call = unlogged(&failure, vec![target.clone()], tie);
     let Some(lead) = address::check(cx, &call, &target) else {
-        let (service, sure) = (target.service.as_ref()?, call.confidence());
+        let service = target.service.as_ref()?;
+let sure = call.confidence();
         return Some(
             dns::is_bypassed(cx, pod, &address.host, signal.evidence(), sure)
                 || network_policy::blocks(cx, pod, service, address.port, signal.evidence(), sure),

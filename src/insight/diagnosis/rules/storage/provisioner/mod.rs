@@ -113,7 +113,8 @@ pub(crate) fn examine(cx: &mut Context<'_>, claim: &Claim, class: &StorageClass,
             .time()
             .is_some_and(|at| cx.is_older_than(at, RESPONSE_GRACE))
     {
-        let (cause, facts) = (causes::PROVISIONER_NOT_RUNNING, [("driver", &*driver)]);
+        let cause = causes::PROVISIONER_NOT_RUNNING;
+let facts = [("driver", &*driver)];
         cx.report(cause, &object, confidence::WEAK, vec![waiting], &facts);
     }
     if !cx.findings.has_since(before)
@@ -172,7 +173,8 @@ fn no_provisioner(
     let unhealthy = related_pods(cx, &driver, &[])
         .into_iter()
         .find(|pod| pod_stage::stage(cx, pod) == Stage::Running);
-    let (object, before) = (class.reference(), cx.findings.mark());
+    let object = class.reference();
+let before = cx.findings.mark();
     if let Some(pod) = &unhealthy {
         evidence.push(field(&pod.reference(), "status.phase", pod.status_word()));
         rules::resource(cx, &pod.reference());
