@@ -49,10 +49,7 @@ pub(crate) fn applications_of(
 ) -> Vec<ObjectRef> {
     let own = involved(inventory, diagnosis, cause)
         .into_iter()
-        .filter_map(|object| match object.kind == Kind::App.as_str() {
-            true => Some(object),
-            false => application::managing(inventory, &object).ok()?,
-        });
+        .filter_map(|object| if object.kind == Kind::App.as_str() {Some(object)} else {application::managing(inventory, &object).ok()?});
     let own: Vec<ObjectRef> = own.collect();
     let parent = application::parents(inventory, own.first())
         .into_iter()

@@ -37,10 +37,7 @@ pub(crate) async fn guest_playbooks(
 ) -> Result<Vec<PlaybookRun>, PlaybookError> {
     let checkouts = Fixer::new(ctx, None, None).checkouts;
     let runs = spawn_blocking(move || gitops::ansible::runs(&checkouts, &guests, &guest)).await??;
-    match is_installed(ANSIBLE_PLAYBOOK) {
-        true => Ok(runs),
-        false => Err(PlaybookError::NotInstalled),
-    }
+    if is_installed(ANSIBLE_PLAYBOOK) {Ok(runs)} else {Err(PlaybookError::NotInstalled)}
 }
 
 impl Fixer {
@@ -65,10 +62,7 @@ impl Fixer {
     ) -> Option<String> {
         let is_single = guests.len() == 1;
         let found = self.ansible(inventory, guests).await.ok()?.guests;
-        let places = found.values().filter_map(|source| match is_single {
-            true => Some(source.describe(MAX_IN_LINE)),
-            false => source.place().map(ToString::to_string),
-        });
+        let places = found.values().filter_map(|source| if is_single {Some(source.describe(MAX_IN_LINE))} else {source.place().map(ToString::to_string)});
         let places: Vec<String> = places.collect();
         (!places.is_empty()).then(|| join_truncated(&places, MAX_IN_LINE))
     }

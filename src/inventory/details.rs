@@ -189,10 +189,7 @@ impl Inventory {
         let objects = table.flat_map(|table| table.in_namespace(namespace));
         let objects: Vec<&Custom> = objects.map(|object| &**object).collect();
         let is_covered = !objects.is_empty() || self.may_cover(namespace);
-        match self.is_listed(kind) && is_covered {
-            true => Lookup::Found(objects),
-            false => not_collected(),
-        }
+        if self.is_listed(kind) && is_covered {Lookup::Found(objects)} else {not_collected()}
     }
 
     /// Like [`Self::object`], but also searches the lists that were read on demand.

@@ -203,10 +203,7 @@ let tag = tag(namespace, name);
 
     /// Iterates over all objects, sorted by namespace and name.
     pub fn iter(&self) -> impl DoubleEndedIterator<Item = &Arc<T>> {
-        match self.is_cluster_scoped() {
-            true => self.recorder.namespace(""),
-            false => self.recorder.whole_table(),
-        }
+        if self.is_cluster_scoped() {self.recorder.namespace("")} else {self.recorder.whole_table()}
         CompactIter(self.parts.iter().flat_map(|part| part.rows.objects.iter()))
     }
 

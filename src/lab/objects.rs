@@ -14,10 +14,7 @@ pub(super) fn field<'v>(object: &'v Value, path: &str) -> Option<&'v Value> {
         Value::Array(items) => items.get(step.parse::<usize>().ok()?),
         other => other.get(step),
     };
-    match path.contains('~') {
-        true => object.pointer(path),
-        false => path.split('/').skip(1).try_fold(object, step),
-    }
+    if path.contains('~') {object.pointer(path)} else {path.split('/').skip(1).try_fold(object, step)}
 }
 
 /// Returns the string at a JSON pointer, or an empty string if there is none.

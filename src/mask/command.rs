@@ -64,10 +64,7 @@ pub(super) fn mask_bodies(line: &str) -> Cow<'_, str> {
 /// Returns `None` if the word has no secret.
 fn mask_word(word: &str, is_secret: bool) -> Option<String> {
     let plain = shlex::split(word)?.pop()?;
-    let flag = match plain.starts_with('-') {
-        true => plain.find(['=', '{', '[']).unwrap_or_default(),
-        false => 0,
-    };
+    let flag = if plain.starts_with('-') {plain.find(['=', '{', '[']).unwrap_or_default()} else {0};
     let body = plain[flag..].trim_start_matches('=');
     let flag = &plain[..plain.len() - body.len()];
     let quoted = |body: &str| format!("{flag}'{}'", body.replace('\'', r"'\''"));

@@ -68,10 +68,7 @@ impl LogMasker {
             found.extend(inside.map(|secret| secret.start - start..secret.end - start));
         }
         let is_short = line.len() <= LONGEST_NAMING_LINE;
-        self.reach = match is_short && signs.has_name() {
-            true => 2,
-            false => self.reach.saturating_sub(1),
-        };
+        self.reach = if is_short && signs.has_name() {2} else {self.reach.saturating_sub(1)};
         let last = self.context.trim_end().rfind('\n').map_or(0, |at| at + 1);
         self.context.drain(..last);
         self.context

@@ -154,10 +154,7 @@ pub(crate) fn mask_cell<'a>(heading: &str, text: &'a str, holds_credentials: boo
         Sensitivity::Ambiguous if holds_credentials => Sensitivity::Secret,
         other => other,
     };
-    match sensitivity.hides(text) {
-        true => MASK.into(),
-        false => mask_text(text),
-    }
+    if sensitivity.hides(text) {MASK.into()} else {mask_text(text)}
 }
 
 /// Counts the masks in a text. A longer row of asterisks is decoration.

@@ -80,10 +80,7 @@ fn after_quote(text: &str, end: usize) -> usize {
 
 /// Returns the secrets in an item. Unquoted words may be the reason of an error.
 fn item(text: &str, range: Range<usize>, field: Field, is_quoted: bool) -> Vec<Range<usize>> {
-    let start = match is_quoted {
-        true => range.start,
-        false => after_scheme(text, range.start).min(range.end),
-    };
+    let start = if is_quoted {range.start} else {after_scheme(text, range.start).min(range.end)};
     let value = &text[start..range.end];
     let is_sentence = !is_quoted && value.contains(' ');
     let parts = value.split(|c| is_sentence && c == ' ');

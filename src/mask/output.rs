@@ -137,10 +137,7 @@ impl OutputMasker {
         // A file in one string was masked without its escapes, which would mislead the patterns.
         let is_file = self.keys == Some(margin.len())
             && field(content).is_some_and(|(_, value)| unquoted(value).contains('\n'));
-        match is_file {
-            true => masked,
-            false => self.text.mask(&masked),
-        }
+        if is_file {masked} else {self.text.mask(&masked)}
     }
 
     /// Returns `None` if the line stays as it is.
@@ -267,13 +264,10 @@ fn prints_bare_secret(command: &str) -> bool {
     let selection = &command[start..];
     let words = || selection.split(|c: char| !c.is_alphanumeric() && !"_-".contains(c));
     let has = |wanted: &[&str]| words().any(|word| wanted.contains(&word));
-    match is_secret {
-        true => !has(&["metadata", "type"]) || has(&["data", "stringData", "annotations"]),
-        false => {
+    if is_secret {!has(&["metadata", "type"]) || has(&["data", "stringData", "annotations"])} else {
             words().any(|word| Sensitivity::of(word) == Sensitivity::Secret)
                 || (has(&["env"]) && has(&["value"]) && !selection.contains("=="))
         }
-    }
 }
 
 fn indentation(line: &str) -> usize {
@@ -300,10 +294,7 @@ fn unquoted(value: &str) -> Cow<'_, str> {
 /// Writes a text in the style of the scalar that it replaces.
 fn requoted(original: &str, text: &str) -> String {
     let comma = if original.ends_with(',') { "," } else { "" };
-    match original.starts_with('"') {
-        true => format!("{}{comma}", Value::from(text)),
-        false => format!("{text}{comma}"),
-    }
+    if original.starts_with('"') {format!("{}{comma}", Value::from(text))} else {format!("{text}{comma}")}
 }
 
 /// Masks a value as that of a field in an object. Returns `None` if it has no secret.

@@ -65,10 +65,7 @@ let mut end = 0;
         // An indented sentence is not a field of a YAML document.
         let content = part.trim_start();
         let depth = part.len() - content.len();
-        reference = match content.trim_end().ends_with("KeyRef:") {
-            true => Some(depth),
-            false => reference.filter(|outer| depth > *outer),
-        };
+        reference = if content.trim_end().ends_with("KeyRef:") {Some(depth)} else {reference.filter(|outer| depth > *outer)};
         let content = content.strip_prefix("- ").unwrap_or(content).trim_start();
         // A mask in the name of a key would be applied to a cluster.
         let key_name = if reference.is_some() { content
@@ -116,10 +113,7 @@ fn next_string(json: &str, from: usize) -> Option<Range<usize>> {
 
 /// Returns `None` if the string has no secret.
 fn mask_literal(literal: &str) -> Option<String> {
-    let text: Cow<'_, str> = match literal.contains('\\') {
-        true => serde_json::from_str::<String>(literal).ok()?.into(),
-        false => literal.trim_matches('"').into(),
-    };
+    let text: Cow<'_, str> = if literal.contains('\\') {serde_json::from_str::<String>(literal).ok()?.into()} else {literal.trim_matches('"').into()};
     match mask_lines(&text) {
         Cow::Owned(masked) => Some(Value::String(masked).to_string()),
         Cow::Borrowed(_) => None,

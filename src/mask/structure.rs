@@ -58,10 +58,7 @@ impl Structure {
     pub(super) fn of_file(name: &str) -> Self {
         Self {
             is_file: true,
-            file: match Signs::of(name).has_name() {
-                true => Field::default().file(name),
-                false => Field::default(),
-            },
+            file: if Signs::of(name).has_name() {Field::default().file(name)} else {Field::default()},
             ..Self::default()
         }
     }
@@ -83,10 +80,7 @@ impl Structure {
 
     /// Returns the secrets of the next line, as slices of it.
     pub(super) fn next_line<'a>(&mut self, line: &'a str) -> Vec<&'a str> {
-        let line = match self.is_file {
-            true => line.trim_end(),
-            false => line::without_prefix(line).trim_end(),
-        };
+        let line = if self.is_file {line.trim_end()} else {line::without_prefix(line).trim_end()};
         let column = line::column(line);
         let content = &line[column..];
         if let Some(quotes) = self.quotes {
@@ -252,11 +246,9 @@ self.quotes = (!start.contains(quotes)).then_some(quotes);
             && !entry.key.contains(' ')
             && !entry.value.contains(['=', '&', ';']);
         let has_spaces = entry.separator.len() > 1 || entry.separator == ">" || is_property;
-        let value = match has_spaces || quoted(entry.value, 0).is_some() {
-            true => scalar(entry.value),
-            // A command may follow the assignment.
-            false => entry.value.split(' ').next().unwrap_or_default(),
-        };
+        let value = if has_spaces || quoted(entry.value, 0).is_some() {scalar(entry.value)} else {
+// A command may follow the assignment.
+entry.value.split(' ').next().unwrap_or_default()};
         // The patterns find the value beside a secret name, but not where it ends in a file.
         let is_known = is_named
             || !self.parent().is_plain()
@@ -285,31 +277,22 @@ self.quotes = (!start.contains(quotes)).then_some(quotes);
             return None;
         }
         let is_aligned = rest.starts_with(' ') || content[name.len()..].starts_with('\t');
-        let is_setting = match self.reads_file() {
-            true => !value.split(' ').next().is_some_and(is_prose),
-            false => {
+        let is_setting = if self.reads_file() {!value.split(' ').next().is_some_and(is_prose)} else {
                 let is_set_off = is_aligned || (column > 1 && name.contains('_'));
                 !value.contains([' ', '\t']) && (is_set_off || looks_generated(value))
-            }
-        };
+            };
         let field = is_setting.then(|| child(self.parent(), name))?;
         self.secret(field, value)
     }
 
     fn secret<'a>(&self, field: Field, value: &'a str) -> Option<&'a str> {
-        match self.reads_file() {
-            true => field.secret_in_file(value),
-            false => field.secret(value),
-        }
+        if self.reads_file() {field.secret_in_file(value)} else {field.secret(value)}
     }
 }
 
 /// Like [`Field::child`], but without allocating for most names.
 fn child(parent: Field, name: &str) -> Field {
-    match parent.is_plain() && !Signs::of(name).has_name() {
-        true => parent,
-        false => parent.child(name),
-    }
+    if parent.is_plain() && !Signs::of(name).has_name() {parent} else {parent.child(name)}
 }
 
 fn names_secret(sentence: &str) -> bool {

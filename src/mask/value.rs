@@ -42,10 +42,7 @@ pub(super) fn string(text: &str, start: usize, name: &str) -> Option<Range<usize
     let sensitivity = Sensitivity::of(name);
 let string = &text[inside.clone()];
     // `("password", "token")` is a list of names.
-    let is_secret = match name.contains(char::is_lowercase) {
-        true => hides_string(sensitivity, string),
-        false => sensitivity.hides(string),
-    };
+    let is_secret = if name.contains(char::is_lowercase) {hides_string(sensitivity, string)} else {sensitivity.hides(string)};
     is_secret.then_some(inside)
 }
 
@@ -60,10 +57,7 @@ let rest = text
         None => rest.split_at_checked(rest.find('<')?).filter(|(_, end)| end.starts_with("</"))?,
     };
     // XML does not refer to the Secrets of Kubernetes.
-    let sensitivity = match name.to_lowercase().ends_with("secret") {
-        true => Sensitivity::Secret,
-        false => Sensitivity::of(name),
-    };
+    let sensitivity = if name.to_lowercase().ends_with("secret") {Sensitivity::Secret} else {Sensitivity::of(name)};
     sensitivity
         .hides(value.trim())
         .then(|| range_in(text, value.trim()))
@@ -187,15 +181,12 @@ let after = text.get(range.end..)?;
     let sentence = (String::from_iter(sentence) + value).to_lowercase();
     let is_failure = FAILURES.split(' ').any(|part| sentence.contains(part));
     let is_last = line(after).is_empty() || after.starts_with([',', '}', '"', '\'']);
-    let is_value = match is_failure {
-        true => looks_generated(value),
-        false => {
+    let is_value = if is_failure {looks_generated(value)} else {
             is_last
                 || !value
                     .chars()
                     .all(|c| c.is_alphabetic() || "/'.".contains(c))
-        }
-    };
+        };
     is_value.then_some(range)
 }
 

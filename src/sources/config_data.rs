@@ -33,10 +33,7 @@ pub(crate) enum SecretAccess {
 
 impl SecretAccess {
     pub(crate) fn new(may_read_values: bool) -> Self {
-        match may_read_values {
-            true => Self::Values(RandomState::new()),
-            false => Self::NamesOnly,
-        }
+        if may_read_values {Self::Values(RandomState::new())} else {Self::NamesOnly}
     }
 
     pub(crate) const fn reads_values(&self) -> bool {
@@ -111,10 +108,7 @@ impl RawData {
         let is_blanked = self.is_blanked();
         let texts = self.data.iter().flatten().map(|(key, value)| {
             let text = printed(value);
-            match is_blanked {
-                true => (key.into(), VALUE_MASK.into()),
-                false => (key.into(), mask_config_value(key, &text).as_ref().into()),
-            }
+            if is_blanked {(key.into(), VALUE_MASK.into())} else {(key.into(), mask_config_value(key, &text).as_ref().into())}
         });
         let binary = self.binary_data.iter().flat_map(BTreeMap::keys);
         let binary = binary.map(|key| (key.into(), VALUE_MASK.into()));

@@ -30,10 +30,7 @@ impl Default for RequestTimeout {
 impl RequestTimeout {
     /// Zero means no limit.
     pub(crate) fn new(limit: Duration) -> Self {
-        Self(match limit.is_zero() {
-            true => UNLIMITED,
-            false => limit.min(UNLIMITED),
-        })
+        Self(if limit.is_zero() {UNLIMITED} else {limit.min(UNLIMITED)})
     }
 
     pub(crate) const fn get(self) -> Duration {

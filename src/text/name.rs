@@ -46,10 +46,7 @@ fn fit_last(name: &str, cells: usize) -> String {
         let left = cells.saturating_sub(width(stem) + width("-…"));
         let (head, suffix) = name.split_at(name.len() - left.clamp(MIN_SUFFIX, SUFFIX));
         let room = cells - suffix.len();
-        return match width(stem) < room {
-            true => fit(head, room) + suffix,
-            false => format!("{}…{suffix}", fit_middle(stem, room - 1)),
-        };
+        return if width(stem) < room {fit(head, room) + suffix} else {format!("{}…{suffix}", fit_middle(stem, room - 1))};
     }
     let is_domain = |domain: &str| {
         let top_level = domain.rsplit_once('.').map(|(_, label)| label);

@@ -150,10 +150,7 @@ let rules = ctx.rules()?;
     let fixer = Fixer::new(ctx, snapshot.reader(), args.repo.clone()).fetching(args.fetch);
     let object = subject::find(ctx, &mut snapshot, &typed).await?;
     let mut report = Report::new(object.clone());
-    let committed = match args.push && args.set.is_empty() {
-        true => Box::pin(fixer.committed_class_patch(&snapshot.inventory, &object)).await,
-        false => None,
-    };
+    let committed = if args.push && args.set.is_empty() {Box::pin(fixer.committed_class_patch(&snapshot.inventory, &object)).await} else {None};
     let is_resumed = committed.is_some();
     let prepared = match committed {
         Some(fix) => Ok(fix),

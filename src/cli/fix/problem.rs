@@ -138,10 +138,7 @@ async fn findings(
     judgement
         .findings
         .retain(|finding| [object, &workload].contains(&&finding.object.object()));
-    let gaps = match judgement.not_judged.is_empty() {
-        true => "",
-        false => "; some rules were not checked, and `redbutton policy` says why",
-    };
+    let gaps = if judgement.not_judged.is_empty() {""} else {"; some rules were not checked, and `redbutton policy` says why"};
     let unread = inventory.read_record().summary();
     let unread = unread.map(|summary| format!(" in what was read ({summary})"));
     (judgement.findings, unread.unwrap_or_default() + gaps)

@@ -128,10 +128,7 @@ impl EvidenceCache {
         };
         let paced = ttl_of(LOG_PACE, self.log_reads.len() - idle);
         let idle_ttl = ttl_of(SAMPLE_PACE, idle);
-        let short = |key: &LogKey| match sampled.contains(key) {
-            true => LogSize::Sample,
-            false => LogSize::Tail,
-        };
+        let short = |key: &LogKey| if sampled.contains(key) {LogSize::Sample} else {LogSize::Tail};
         let mut outdated = Vec::new();
         self.log_reads.retain(|key, read| {
             let age = now.duration_since(read.at);

@@ -49,10 +49,7 @@ impl<'a> DeclaredApp<'a> {
 
     /// Empty if the checkout does not decide it.
     pub(crate) fn name(&self) -> &str {
-        match self.is_generated() {
-            true => text(&self.manifest["metadata"]["name"]),
-            false => &self.by.name,
-        }
+        if self.is_generated() {text(&self.manifest["metadata"]["name"])} else {&self.by.name}
     }
 
     /// The namespace of its destination.

@@ -142,10 +142,7 @@ impl PveTask {
     pub(crate) fn summarize_errors(errors: &[&str]) -> Text {
         let lines = errors.iter().copied();
         let failures: Vec<&str> = lines.filter(|line| failed_guest(line).is_some()).collect();
-        match failures.is_empty() {
-            true => errors.first().copied().unwrap_or_default().into(),
-            false => failures.join("\n").into(),
-        }
+        if failures.is_empty() {errors.first().copied().unwrap_or_default().into()} else {failures.join("\n").into()}
     }
 
     /// Why this backup failed for a guest, if that is known.

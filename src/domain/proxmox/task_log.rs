@@ -110,10 +110,7 @@ let Some((guest, reason)) = guest_error else {
             errors.push(error.to_owned());
             continue;
         };
-        let cause = match has_any(reason, &RELAYED) {
-            true => relayed_cause(&lines[guest_start..at]).unwrap_or(reason),
-            false => reason,
-        };
+        let cause = if has_any(reason, &RELAYED) {relayed_cause(&lines[guest_start..at]).unwrap_or(reason)} else {reason};
 let target = match storage { Some(name) if has_any(cause, &SYSTEM_ERRORS) => format!("{TARGET}{name})"), _ => String::new(), };
         errors.push(format!("{guest} failed - {cause}{target}"));
         guest_start = at;

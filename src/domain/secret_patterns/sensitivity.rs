@@ -188,10 +188,7 @@ pub(crate) fn looks_generated(value: &str) -> bool {
         let upper = count(u8::is_ascii_uppercase);
         let lower = count(u8::is_ascii_lowercase);
         let is_mixed = upper > 0 && lower > 0;
-        let shortest = match is_mixed || part.len() == value.len() {
-            true => SHORTEST,
-            false => 16,
-        };
+        let shortest = if is_mixed || part.len() == value.len() {SHORTEST} else {16};
         match count(u8::is_ascii_digit) {
             0 => part.len() >= 16 && is_mixed && upper * 3 > part.len(),
             _ => part.len() >= shortest && upper + lower > 0,

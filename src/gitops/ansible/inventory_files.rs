@@ -91,10 +91,7 @@ impl Inventory {
         }
         if text.starts_with("#!") || extension(&file.name) == "py" {
             // Ansible calls an inventory script with this option.
-            return match text.contains("--list") {
-                true => Err("it is an inventory script, which is not run".into()),
-                false => Ok(false),
-            };
+            return if text.contains("--list") {Err("it is an inventory script, which is not run".into())} else {Ok(false)};
         }
         let is_ini = matches!(extension(&file.name), "" | "ini");
         match file.document() {

@@ -259,13 +259,10 @@ for (object, manifest) in versions.after.iter() {
                 {
                     continue;
                 }
-                let is_named = match path.0.is_empty() {
-                    true => self.came_with(object, deployed),
-                    false => {
+                let is_named = if path.0.is_empty() {self.came_with(object, deployed)} else {
                         self.exceeds_quota(object, &path, values)
                             || self.names_difference(object, &path, values)
-                    }
-                };
+                    };
                 if is_named {
                     named.push((object.clone(), path));
                 } else if is_own && decides_behavior(&path) {

@@ -203,10 +203,7 @@ pub(super) fn logs(input: &DiagnosisInput<'_>, related: &[Related]) -> Vec<Draft
                 draft.title.push_str("; the previous log is the same");
             }
             // Errors say more than a manifest, and a log without any says less.
-            let distance = match draft.has_decisive_line() || found.distance <= 1 {
-                true => found.distance.saturating_sub(1),
-                false => found.distance + 1,
-            };
+            let distance = if draft.has_decisive_line() || found.distance <= 1 {found.distance.saturating_sub(1)} else {found.distance + 1};
             drafts.push(Draft { distance, ..draft });
         }
     }

@@ -103,10 +103,7 @@ fn change<'t>(
     }
     let ending = &present[present.trim_end_matches(['\r', '\n']).len()..];
     let between = if ending.is_empty() { "\n" } else { ending };
-    let replacement = match parts.is_empty() {
-        true => String::new(),
-        false => parts.join(between) + ending,
-    };
+    let replacement = if parts.is_empty() {String::new()} else {parts.join(between) + ending};
     Ok(NewText::File(
         [lines[..at].concat(), replacement, lines[at + 1..].concat()].concat(),
     ))

@@ -47,10 +47,7 @@ pub(crate) fn for_class(
     let path = FieldPath::of(&["metadata", "annotations", SYNC_OPTIONS]);
     let mut edits = vec![set(FieldPath::of(&["reclaimPolicy"]), RETAIN)];
     edits.extend(
-        without_forcing(text(target.at(&path))).map(|rest| match rest.is_empty() {
-            true => remove(path.clone()),
-            false => set(path.clone(), rest),
-        }),
+        without_forcing(text(target.at(&path))).map(|rest| if rest.is_empty() {remove(path.clone())} else {set(path.clone(), rest)}),
     );
     let command = format!(
         "`redbutton fix {} --push`",

@@ -275,10 +275,7 @@ fn describe(
             short_revision(&commit.id)
         )
     };
-    let what = match fields.iter().all(|(_, path)| path.0.is_empty()) {
-        true => names,
-        false => "the changed fields".into(),
-    };
+    let what = if fields.iter().all(|(_, path)| path.0.is_empty()) {names} else {"the changed fields".into()};
     let reason = format!(
         "{}. This returns {what} to {}. Changes to other objects stay.",
         commit.sentence(),

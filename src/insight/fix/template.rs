@@ -59,10 +59,7 @@ impl Target {
 
     /// Names a container in a summary: `web`, or `web/proxy` if the pod has several.
     pub(super) fn label(&self, container: &str) -> String {
-        match container == self.name() || self.containers().count() == 1 {
-            true => self.name().to_owned(),
-            false => format!("{}/{container}", self.name()),
-        }
+        if container == self.name() || self.containers().count() == 1 {self.name().to_owned()} else {format!("{}/{container}", self.name())}
     }
 
     /// Returns `stem`, with a number added if a volume has that name.

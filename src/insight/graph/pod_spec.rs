@@ -72,10 +72,7 @@ let mut mounted = Vec::new();
     named.push((RefersTo, "RuntimeClass", &spec.runtime_class, false));
     let named = named
         .into_iter()
-        .map(|(by, kind, name, optional)| match optional {
-            true => (by, kind, name.as_str(), Need::Optional),
-            false => (by, kind, name.as_str(), Need::Required),
-        });
+        .map(|(by, kind, name, optional)| if optional {(by, kind, name.as_str(), Need::Optional)} else {(by, kind, name.as_str(), Need::Required)});
     let pulls = spec.pull_secrets.iter();
     let pulls = pulls.map(|name| (RefersTo, SECRET, name.as_str(), Need::ImagePull));
     let account = spec.service_account_name();

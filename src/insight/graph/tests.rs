@@ -162,17 +162,14 @@ let indexes = Arc::default();
                 .stamp(case, &Default::default(), &"shop".into())
         });
         let key = Key::new("books", "ledger");
-        match is_service {
-            true => dump
+        if is_service {dump
                 .inventory
                 .apply(Update::Changes(vec![ObjectChange::Gone(
                     Kind::Service,
                     key,
-                )])),
-            false => dump
+                )]))} else {dump
                 .logs
-                .put(LogKey::of(&key, &"a".into(), false), Ok("up".into())),
-        }
+                .put(LogKey::of(&key, &"a".into(), false), Ok("up".into()))}
         with_case(&dump, |case| {
             stamp.is_current(case, &Default::default(), false)
         })

@@ -175,10 +175,7 @@ let critical = bounds.storage_critical;
         noun: "disk",
         name: disk.path.clone(),
         state: disk.describe(),
-        level: disk.is_healthy().map(|is_healthy| match is_healthy {
-            true => Level::Ok,
-            false => Level::Critical,
-        }),
+        level: disk.is_healthy().map(|is_healthy| if is_healthy {Level::Ok} else {Level::Critical}),
         blocks_writes: false,
         shows_in_storage: false,
     });

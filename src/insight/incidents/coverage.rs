@@ -148,12 +148,9 @@ pub(crate) fn coverage(inventory: &Inventory, now: Time) -> Coverage {
     let mut unchecked: Vec<_> = backends
         .map(|entry| (entry.name(), entry.reason.clone()))
         .collect();
-    let no_cluster = match inventory.has_cluster() {
-        true => record
+    let no_cluster = if inventory.has_cluster() {record
             .cluster_failure()
-            .map(|_| "the API server could not be read"),
-        false => Some("no kubeconfig"),
-    };
+            .map(|_| "the API server could not be read")} else {Some("no kubeconfig")};
     if let Some(reason) = no_cluster {
         unchecked.insert(0, ("Kubernetes objects".into(), reason.into()));
         return Coverage {
@@ -173,13 +170,10 @@ pub(crate) fn coverage(inventory: &Inventory, now: Time) -> Coverage {
             && *inventory.freshness(**kind) == Freshness::NotConfigured
     });
     unchecked.extend(
-        left_out.map(|kind| match inventory.is_only_described(*kind) {
-            true => (
+        left_out.map(|kind| if inventory.is_only_described(*kind) {(
                 format!("other {}", kind.plural_group()),
                 "not collected".to_owned(),
-            ),
-            false => (kind.plural_group(), "not collected".to_owned()),
-        }),
+            )} else {(kind.plural_group(), "not collected".to_owned())}),
     );
     let mut checked = checked_by_rules(inventory);
     let mut uncovered_kinds = BTreeSet::new();

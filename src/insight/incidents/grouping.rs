@@ -304,10 +304,7 @@ fn of_guest<'d>(symptom: &Symptom, diagnosis: &'d Diagnosis) -> Option<&'d Cause
         return None;
     }
     let mut causes = diagnosis.causes.iter();
-    match pve_health::is_failed_backup(symptom) {
-        true => causes.find(|cause| cause.id == causes::PVE_BACKUP_FAILED || quotes_backup(cause)),
-        false => causes.find(|cause| cause.id != causes::PVE_BACKUP_FAILED),
-    }
+    if pve_health::is_failed_backup(symptom) {causes.find(|cause| cause.id == causes::PVE_BACKUP_FAILED || quotes_backup(cause))} else {causes.find(|cause| cause.id != causes::PVE_BACKUP_FAILED)}
 }
 
 /// Returns the VM, or the run of a pipeline, that an object is or is a part of.
@@ -422,10 +419,7 @@ pub(super) fn is_past(inventory: &Inventory, cause: &Cause) -> bool {
 
 /// The title of a cause, which says so if the cause may be gone.
 fn title(inventory: &Inventory, cause: &Cause) -> String {
-    match is_past(inventory, cause) {
-        true => format!("{} (at the last crash; ready now)", cause.title),
-        false => cause.title.clone(),
-    }
+    if is_past(inventory, cause) {format!("{} (at the last crash; ready now)", cause.title)} else {cause.title.clone()}
 }
 
 /// Returns the confidence in an incident's cause, or 0 if the cause is unknown.

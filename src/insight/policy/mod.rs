@@ -89,10 +89,7 @@ impl Judgement {
         let unchecked = self
             .not_judged
             .iter()
-            .map(|gap| match gap.rules.is_empty() {
-                true => format!("not checked: {}", gap.why),
-                false => format!("not checked: {} ({})", gap.why, gap.rules.join(", ")),
-            });
+            .map(|gap| if gap.rules.is_empty() {format!("not checked: {}", gap.why)} else {format!("not checked: {} ({})", gap.why, gap.rules.join(", "))});
         let absent = (!self.absent.is_empty()).then(|| {
             let kinds = self.absent.join(", ");
             format!("assumed absent, as the dump has none: {kinds}")

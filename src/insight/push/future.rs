@@ -160,10 +160,7 @@ pub(crate) fn generate_secrets(inventory: &mut Inventory, manifests: &[&Value]) 
                 .map(|(_, writer)| writer)
         };
         let is_created = own().any(|writer| writer.writing() != Writing::Merges);
-        let keys = match is_created {
-            true => own().map(Writer::keys).collect::<Option<Vec<_>>>(),
-            false => None,
-        };
+        let keys = if is_created {own().map(Writer::keys).collect::<Option<Vec<_>>>()} else {None};
         let data = keys.map(|keys| SecretData {
             values: keys
                 .concat()

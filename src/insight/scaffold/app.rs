@@ -142,17 +142,11 @@ fn base(
     let pod = resources::of_pod(&size, &smallest, sidecars);
     let is_database = is_database_image(&options.image);
     let (port, probe_command) = options.endpoint(is_database)?;
-    let ingress = match is_database && options.ingress.host.is_none() {
-        true => None,
-        false => options
+    let ingress = if is_database && options.ingress.host.is_none() {None} else {options
             .ingress
-            .resolve(site, (namespace, name), &mut notes)?,
-    };
+            .resolve(site, (namespace, name), &mut notes)?};
     let volume = options.volume(site, (namespace, name), media.as_ref(), &mut notes)?;
-    let uploads = match media.as_ref().is_some_and(Media::uploads) {
-        true => Some(options.upload_cache(site, (namespace, name), &mut notes)?),
-        false => None,
-    };
+    let uploads = if media.as_ref().is_some_and(Media::uploads) {Some(options.upload_cache(site, (namespace, name), &mut notes)?)} else {None};
     let secrets = options
         .secrets
         .resolve(site, (namespace, name), sidecars > 0, &mut notes)?;
@@ -338,10 +332,7 @@ impl AppOptions {
                 origin: "--env",
                 expected: "KEY=VALUE",
             })?;
-            match is_secret(Syntax::Variable.check("--env", key)?, value) {
-                true => Err(ScaffoldError::SecretInEnv(key.to_owned())),
-                false => Ok((key, value)),
-            }
+            if is_secret(Syntax::Variable.check("--env", key)?, value) {Err(ScaffoldError::SecretInEnv(key.to_owned()))} else {Ok((key, value))}
         });
         pairs.collect()
     }

@@ -73,10 +73,7 @@ let name = text(&object["metadata"]["name"]);
     let more = found.len().saturating_sub(MAX_LISTED);
     found.truncate(MAX_LISTED);
     found.extend((more > 0).then(|| format!("and {more} more")));
-    match found.is_empty() {
-        true => Ok(()),
-        false => Err(ScaffoldError::Duplicates(found)),
-    }
+    if found.is_empty() {Ok(())} else {Err(ScaffoldError::Duplicates(found))}
 }
 
 /// Whether an Ingress, a Route or an HTTPRoute serves the path `/` of a host.

@@ -215,10 +215,7 @@ fn domain<'a>(
     let (domain, source) = match of_routes.or(usual.map(|usual| (usual.value, usual.file))) {
         Some((domain, file)) => (domain.to_owned(), file),
         None => {
-            let source = match site.profile.ingress.domain.is_empty() {
-                true => "an Ingress in the cluster",
-                false => "the profile",
-            };
+            let source = if site.profile.ingress.domain.is_empty() {"an Ingress in the cluster"} else {"the profile"};
             (advise::domain(site.inventory, site.profile)?, source)
         }
     };

@@ -56,10 +56,7 @@ fn remotes_of(pod: &Value) -> Option<Remotes<'_>> {
         let mut paths = paths.map(|one| text(&one["mountPath"]).trim_end_matches('/'));
         let holder = paths.find(|path| is_within(&mount.directory, path));
         // Where each remote has a volume of its own, the one volume here holds them all.
-        let holder = holder.and_then(|path| match path == mount.directory {
-            true => path.rsplit_once('/').map(|(dir, _)| dir),
-            false => Some(path),
-        });
+        let holder = holder.and_then(|path| if path == mount.directory {path.rsplit_once('/').map(|(dir, _)| dir)} else {Some(path)});
         parent = parent.or(holder.filter(|path| Syntax::AbsolutePath.accepts(path)));
         if parent.is_some_and(|parent| is_within(&mount.directory, parent)) {
             mounts.push(mount);

@@ -66,10 +66,7 @@ fn declared<'a>(site: Site<'a>, namespace: &str) -> Option<Existing<'a>> {
     let item = items.find(|item| item["type"] == "Container");
     let bound = |side: &str, resource: &str| -> Option<Quantity> {
         let value = &item?[side][resource];
-        match value.is_number() {
-            true => value.to_string().parse().ok(),
-            false => text(value).parse().ok(),
-        }
+        if value.is_number() {value.to_string().parse().ok()} else {text(value).parse().ok()}
     };
     Some(Existing {
         name: &range.name,

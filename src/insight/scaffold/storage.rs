@@ -108,10 +108,7 @@ impl Disk {
         Ok(Self {
             size: size.to_owned(),
             class,
-            access_mode: match needs_sharing.is_some() || is_shared {
-                true => "ReadWriteMany",
-                false => "ReadWriteOnce",
-            },
+            access_mode: if needs_sharing.is_some() || is_shared {"ReadWriteMany"} else {"ReadWriteOnce"},
         })
     }
 

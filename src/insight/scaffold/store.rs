@@ -161,15 +161,12 @@ impl Store {
         });
         let is_for_key = |text: &String| mentions(text, key);
         let folder = usual("folder").map_or_else(String::new, |(folder, _)| folder);
-        let per_key = || match mentions(&folder, name) {
-            true => format!("{folder}{key}"),
-            false => {
+        let per_key = || if mentions(&folder, name) {format!("{folder}{key}")} else {
                 folder.clone()
                     + &format!("{name}_{key}")
                         .replace(['-', '.'], "_")
                         .to_uppercase()
-            }
-        };
+            };
         // The item or the property has to tell one variable from another.
         let (item, property) = match property {
             _ if provider == Provider::Login => {
@@ -185,10 +182,7 @@ impl Store {
             }
             _ if has_property => {
                 let property = property.map(|(one, _)| one).filter(is_for_key);
-                let item = item.unwrap_or_else(|| match mentions(&folder, name) {
-                    true => folder.trim_end_matches('/').to_owned(),
-                    false => format!("{folder}{name}"),
-                });
+                let item = item.unwrap_or_else(|| if mentions(&folder, name) {folder.trim_end_matches('/').to_owned()} else {format!("{folder}{name}")});
                 (item, property.or_else(|| Some(key.to_owned())))
             }
             _ => (item.filter(is_for_key).unwrap_or_else(per_key), None),

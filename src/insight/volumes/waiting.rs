@@ -293,10 +293,7 @@ fn namespaces(deleter: Deleter<'_>) -> BTreeSet<&Text> {
         Deleter::Sync(app, _) | Deleter::Cascade(app) => {
             let resources = app.resources.iter();
             resources
-                .map(|resource| match resource.kind == Kind::Namespace.as_str() {
-                    true => &resource.name,
-                    false => &resource.namespace,
-                })
+                .map(|resource| if resource.kind == Kind::Namespace.as_str() {&resource.name} else {&resource.namespace})
                 .collect()
         }
         Deleter::Namespace(namespace) => BTreeSet::from([namespace.meta.name()]),

@@ -99,10 +99,7 @@ let is_app = kind == Kind::App.as_str();
                 .why_not_read(kind, namespace)
                 .map_or(Lookup::Absent, Lookup::NotRead),
             None => self.list_of(&object.kind, namespace).and_then(|list| {
-                match list.iter().any(|listed| listed.meta.key == object.key) {
-                    true => Lookup::Found(()),
-                    false => Lookup::Absent,
-                }
+                if list.iter().any(|listed| listed.meta.key == object.key) {Lookup::Found(())} else {Lookup::Absent}
             }),
         }
     }

@@ -133,10 +133,7 @@ impl Inventory {
         if self.is_dump() && !state.has_details {
             return Vec::new();
         }
-        let stage = match state.is_complete() {
-            true => ReadStage::Failed,
-            false => ReadStage::Pending(0),
-        };
+        let stage = if state.is_complete() {ReadStage::Failed} else {ReadStage::Pending(0)};
         let reasons = state.unread().into_iter();
         reasons
             .map(|reason| (Part::Details, (stage, reason)))

@@ -295,10 +295,7 @@ fn projects(lab: &Lab, role: Role, name: Option<&str>, accept: &str) -> Response
         let found = items
             .iter()
             .find(|project| project["metadata"]["name"] == name);
-        let missing = || match role.may("get", "namespaces", name) {
-            true => response::not_found(&discovery::PROJECTS, name),
-            false => response::forbidden(role.user(), "get", &discovery::PROJECTS, name, name),
-        };
+        let missing = || if role.may("get", "namespaces", name) {response::not_found(&discovery::PROJECTS, name)} else {response::forbidden(role.user(), "get", &discovery::PROJECTS, name, name)};
         return found.map_or_else(missing, |project| {
             response::json_response(StatusCode::OK, project)
         });

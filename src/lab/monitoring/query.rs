@@ -47,10 +47,7 @@ fn sample(series: &history::Series, at: i64, now: i64) -> Value {
 /// Handles `/api/v1/query`.
 pub(super) fn instant(lab: &Lab, parameters: &Parameters) -> Result<Value, QueryError> {
     let now = Timestamp::now().as_second();
-    let at = match parameters.contains_key("time") {
-        true => time(parameters, "time")?,
-        false => now,
-    };
+    let at = if parameters.contains_key("time") {time(parameters, "time")?} else {now};
     let all = series(lab, parameters)?;
     let result = all
         .iter()

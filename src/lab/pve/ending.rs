@@ -37,10 +37,7 @@ let quirks = &guest.quirks;
             return backup_failure(job, guest).unwrap_or(done);
         }
         if is_blocked {
-            let file = match is_container {
-                true => format!("/run/lock/lxc/pve-config-{id}.lock"),
-                false => format!("/var/lock/qemu-server/lock-{id}.conf"),
-            };
+            let file = if is_container {format!("/run/lock/lxc/pve-config-{id}.lock")} else {format!("/var/lock/qemu-server/lock-{id}.conf")};
             return Self {
                 seconds: LOCK_WAIT,
                 ..Self::failed(&format!("can't lock file '{file}' - got timeout"))
@@ -52,10 +49,7 @@ let quirks = &guest.quirks;
         match action {
             GuestAction::Shutdown if quirks.ignores_shutdown => Self {
                 seconds: SHUTDOWN_TIMEOUT,
-                ..Self::failed(match is_container {
-                    true => "container did not stop",
-                    false => "VM quit/powerdown failed - got timeout",
-                })
+                ..Self::failed(if is_container {"container did not stop"} else {"VM quit/powerdown failed - got timeout"})
             },
             GuestAction::Start if quirks.next_start_fails && is_container => Self {
                 log: vec![

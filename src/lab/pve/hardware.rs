@@ -29,10 +29,7 @@ pub(super) fn disks(request: &PveRequest<'_>, rest: &[&str]) -> PveResult {
                 device("/dev/sda3", "ONLINE", Vec::new()),
                 device("/dev/sdb3", second, Vec::new()),
             ];
-            let errors = match has(HostFault::ZfsDataErrors) {
-                true => "3 data errors, use '-v' for a list",
-                false => "No known data errors",
-            };
+            let errors = if has(HostFault::ZfsDataErrors) {"3 data errors, use '-v' for a list"} else {"No known data errors"};
             let pool = device("rpool", health, vec![device("mirror-0", health, leaves)]);
             Ok(
                 json!({"name": "rpool", "state": health, "errors": errors, "leaf": 0, "children": [pool]}),

@@ -342,10 +342,7 @@ let ended = task.due;
         let all = self.report.iter().zip(&self.guests);
         all.filter(|(_, guest)| request.may(&format!("/vms/{}", guest.id), "VM.Audit"))
             .map(|(row, guest)| {
-                let mut row = match self.faults.is_pvestatd_dead() {
-                    true => guest.unknown_row(),
-                    false => row.clone(),
-                };
+                let mut row = if self.faults.is_pvestatd_dead() {guest.unknown_row()} else {row.clone()};
                 if let Some(fields) = row.as_object_mut() {
                     fields.remove("lock");
                     if let Some(lock) = guest.lock {

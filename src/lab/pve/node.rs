@@ -60,14 +60,11 @@ let name = self.name;
         if self.online {
             row["cgroup-mode"] = json!(2);
         }
-        let zone = match request.release.is_nine() {
-            true => {
+        let zone = if request.release.is_nine() {
                 json!({"id": format!("network/{name}/zone/localnetwork"), "type": "network", "network-type": "zone", "network": "localnetwork", "node": name, "status": "ok"})
-            }
-            false => {
+            } else {
                 json!({"id": format!("sdn/{name}/localnetwork"), "type": "sdn", "sdn": "localnetwork", "node": name, "status": "ok"})
-            }
-        };
+            };
         let is_visible = self.online && request.may("/sdn/zones/localnetwork", "SDN.Audit");
         (row, is_visible.then_some(zone))
     }

@@ -193,10 +193,7 @@ fn is_affected(pod: &Value, container: &Value) -> bool {
 
 /// Returns a pod's container statuses. `failing` gives that of an affected one from its name and image.
 fn statuses_with_failure(pod: &Value, failing: impl Fn(&str, &str) -> Value, since: &str) -> Value {
-    let status = |container: &Value| match is_affected(pod, container) {
-        true => failing(text(container, "/name"), text(container, "/image")),
-        false => running(container, since),
-    };
+    let status = |container: &Value| if is_affected(pod, container) {failing(text(container, "/name"), text(container, "/image"))} else {running(container, since)};
     list(pod, "/spec/containers").iter().map(status).collect()
 }
 

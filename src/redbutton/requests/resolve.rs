@@ -172,10 +172,7 @@ impl ActionName {
             return Err(ResolveError::Value("no value for this action"));
         }
         let is_machine = object.is_guest() || &*object.kind == "VirtualMachine";
-        let on_machine = |on_vm, on_guest| match object.is_guest() {
-            true => Operation::Guest(on_guest),
-            false => Operation::Vm(on_vm),
-        };
+        let on_machine = |on_vm, on_guest| if object.is_guest() {Operation::Guest(on_guest)} else {Operation::Vm(on_vm)};
         Ok(Some(match self {
             Self::Delete if object.is_guest() => Operation::Guest(GuestOperation::Destroy),
             Self::Delete => return Ok(None),

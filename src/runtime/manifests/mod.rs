@@ -219,10 +219,7 @@ impl Manifests {
                 Err(_) if defect.is_some() => {}
                 Err(err) => self.skipped.push(Skipped {
                     file: file.clone(),
-                    why: match text.contains("{{") {
-                        true => "a template, which is not rendered".into(),
-                        false => err.to_string(),
-                    },
+                    why: if text.contains("{{") {"a template, which is not rendered".into()} else {err.to_string()},
                 }),
             }
         }

@@ -122,10 +122,7 @@ pub(super) fn describe(awaited: &[Awaited], with_monitoring: bool) -> String {
         let parts = reads.iter().map(|read| read.part.as_str());
         let parts: Vec<&str> = parts.filter(|part| !part.is_empty()).collect();
         let source = reads.first().map_or("", |read| &read.source);
-        match parts.is_empty() {
-            true => source.to_owned(),
-            false => format!("{source} ({})", join_truncated(&parts, MAX_NAMES)),
-        }
+        if parts.is_empty() {source.to_owned()} else {format!("{source} ({})", join_truncated(&parts, MAX_NAMES))}
     };
     let sources = awaited.chunk_by(|a, b| a.source == b.source);
     let mut names: Vec<String> = sources.map(of_source).collect();

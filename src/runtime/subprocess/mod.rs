@@ -89,10 +89,7 @@ pub(crate) fn cleared_command(cleared: &ClearedCommand, ctx: &Ctx) -> io::Result
 
 /// Returns the outcome of a command, given its result for the journal.
 pub(crate) fn outcome(succeeded: bool, result: &str) -> Outcome {
-    match succeeded {
-        true => Outcome::Done("the command succeeded".into()),
-        false => Outcome::Failed(result.into()),
-    }
+    if succeeded {Outcome::Done("the command succeeded".into())} else {Outcome::Failed(result.into())}
 }
 
 /// Returns the line that says why a command failed: the first that starts with "error", otherwise

@@ -49,10 +49,7 @@ let stderr = child.stderr.take();
         };
         let read = async {
             let (reply, _) = read_start(stdout).await.map_err(failed)?;
-            match reply.len() > MAX_BYTES {
-                true => Err(ModelError::TooLarge),
-                false => Ok(reply),
-            }
+            if reply.len() > MAX_BYTES {Err(ModelError::TooLarge)} else {Ok(reply)}
         };
         let read_errors = async {
             let (errors, rest) = read_start(stderr).await.map_err(failed)?;

@@ -64,10 +64,7 @@ fn of_text(origin: &Origin, text: &str) -> Documents<'static> {
     let is_described = text
         .lines()
         .any(|line| parts::is_description(line.trim_start()));
-    let is_failure = |line: &&str| match is_described {
-        true => line.starts_with("Error from server"),
-        false => parts::is_error(line),
-    };
+    let is_failure = |line: &&str| if is_described {line.starts_with("Error from server")} else {parts::is_error(line)};
     read.problems
         .extend(text.lines().find(is_failure).map(printed_error));
     let is_field = |line: &str| {

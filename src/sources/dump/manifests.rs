@@ -70,10 +70,7 @@ let mut problems = Vec::new();
                 Err(_) => {}
             }
         }
-        match json.is_empty() && problems.is_empty() {
-            true => visit(&origin.name, text),
-            false => visit(&origin.name, &json.join("\n---\n")),
-        }
+        if json.is_empty() && problems.is_empty() {visit(&origin.name, text)} else {visit(&origin.name, &json.join("\n---\n"))}
         problems
     })
 }

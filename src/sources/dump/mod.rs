@@ -292,10 +292,7 @@ impl Builder {
         let now = self.newest.unwrap_or(Time::UNIX_EPOCH);
         std::mem::take(&mut self.others).finish(&mut self.inventory);
         for kind in Kind::ALL.iter().copied() {
-            let freshness = match self.kinds.contains(&kind) {
-                true => Freshness::Live(now),
-                false => self.freshness_of_missing(kind),
-            };
+            let freshness = if self.kinds.contains(&kind) {Freshness::Live(now)} else {self.freshness_of_missing(kind)};
             self.inventory.apply(Update::Freshness(kind, freshness));
         }
         let address: Text = path.display().to_string().into();
@@ -310,10 +307,7 @@ impl Builder {
         }
         if let Some(alerts) = self.alerts {
             self.inventory
-                .apply_monitoring(match alerts.silences_checked {
-                    true => MonitoringUpdate::Alertmanager(status.clone()),
-                    false => MonitoringUpdate::Prometheus(status.clone()),
-                });
+                .apply_monitoring(if alerts.silences_checked {MonitoringUpdate::Alertmanager(status.clone())} else {MonitoringUpdate::Prometheus(status.clone())});
             self.inventory
                 .apply_monitoring(MonitoringUpdate::Alerts(alerts));
         }

@@ -158,10 +158,7 @@ let mut other_error = None;
                 0 => err.to_string(),
                 above => format!("in the document that starts at line {}: {err}", above + 1),
             };
-            match is_loss(origin, &part, &err) {
-                true => all.skipped.push(reason),
-                false => other_error = other_error.or(Some(reason)),
-            }
+            if is_loss(origin, &part, &err) {all.skipped.push(reason)} else {other_error = other_error.or(Some(reason))}
             malformed += 1;
             if malformed == MAX_MALFORMED {
                 if contents::mentions_objects(text) {

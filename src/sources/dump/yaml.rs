@@ -28,10 +28,7 @@ pub(super) fn documents(text: &str) -> Result<Vec<String>, crate::yaml::Error> {
 /// Splits at `---` lines. Each document keeps its final newline.
 fn split_documents(text: &str) -> impl Iterator<Item = &str> {
     text.split_inclusive("\n---\n")
-        .map(|document| match document.ends_with("\n---\n") {
-            true => &document[..document.len() - "---\n".len()],
-            false => document,
-        })
+        .map(|document| if document.ends_with("\n---\n") {&document[..document.len() - "---\n".len()]} else {document})
 }
 
 fn convert_with_full_parser(text: &str) -> Result<Vec<String>, crate::yaml::Error> {
@@ -66,10 +63,7 @@ fn convert_subset(text: &str) -> Option<String> {
         json: String::with_capacity(text.len()),
     };
     cursor.advance();
-    match is_entry(cursor.line) {
-        true => cursor.sequence(0)?,
-        false => cursor.mapping(scalar::key(cursor.line)?, 0)?,
-    }
+    if is_entry(cursor.line) {cursor.sequence(0)?} else {cursor.mapping(scalar::key(cursor.line)?, 0)?}
     cursor.line.is_empty().then_some(cursor.json)
 }
 

@@ -124,10 +124,7 @@ fn parse_log(body: &str, size: LogSize) -> Log {
     }
     Log {
         text: text.into(),
-        times: match lines.iter().all(|(time, _)| time.is_some()) {
-            true => lines.iter().map(|(time, _)| *time).collect(),
-            false => Arc::default(),
-        },
+        times: if lines.iter().all(|(time, _)| time.is_some()) {lines.iter().map(|(time, _)| *time).collect()} else {Arc::default()},
         is_partial: lines.len() < all.len()
             || u32::try_from(lines.len()).is_ok_and(|count| count >= size.lines()),
     }

@@ -314,9 +314,6 @@ impl Client {
             || ["eof", "reset", "close_notify"]
                 .iter()
                 .any(|word| cause.contains(word));
-        match was_accepted {
-            true => PveError::Closed(cause),
-            false => PveError::Transport(cause),
-        }
+        if was_accepted {PveError::Closed(cause)} else {PveError::Transport(cause)}
     }
 }

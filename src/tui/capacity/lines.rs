@@ -30,10 +30,7 @@ pub(super) struct SectionLayout<'a> {
 impl<'a> SectionLayout<'a> {
     pub(super) fn new(section: &'a Section, theme: &'a Theme, width: usize) -> Self {
         // the title stands above the symbols and the names
-        let title = match section.columns.is_empty() {
-            true => 0,
-            false => (cells(&section.title) + 1).saturating_sub(SYMBOL),
-        };
+        let title = if section.columns.is_empty() {0} else {(cells(&section.title) + 1).saturating_sub(SYMBOL)};
         let ranks = section.columns.iter().map(|column| column.rank);
         let mut layout = Self {
             section,
@@ -63,10 +60,7 @@ impl<'a> SectionLayout<'a> {
     }
 
     fn width_of(&self, column: &Column) -> usize {
-        match column.has_gauge {
-            true => self.gauge + 1 + column.width,
-            false => column.width.max(cells(column.heading)),
-        }
+        if column.has_gauge {self.gauge + 1 + column.width} else {column.width.max(cells(column.heading))}
     }
 
     fn taken(&self) -> usize {
@@ -75,10 +69,7 @@ impl<'a> SectionLayout<'a> {
     }
 
     pub(super) fn heading(&self) -> Line<'static> {
-        let room = match self.section.columns.is_empty() {
-            true => self.width,
-            false => SYMBOL + self.name,
-        };
+        let room = if self.section.columns.is_empty() {self.width} else {SYMBOL + self.name};
         let title = pad(&format!(" {}", self.section.title), room, false);
         let mut spans = vec![Span::styled(title, self.theme.accent())];
         for column in self.columns() {

@@ -146,12 +146,8 @@ fn sources(app: &App, detail: Detail) -> Vec<Span<'static>> {
 fn indicator(app: &App, status: &SourceStatus, ages: bool) -> Part {
     let theme = &app.theme;
     let with_age = |symbol: &str, at: Time| format!("{symbol} {}", age(Some(at), app.now));
-    let heard = |symbol: &str, at: Time| match ages
-        && app.now.duration_since(at).as_secs() >= QUIET_AFTER
-    {
-        true => with_age(symbol, at),
-        false => symbol.to_owned(),
-    };
+    let heard = |symbol: &str, at: Time| if ages
+        && app.now.duration_since(at).as_secs() >= QUIET_AFTER {with_age(symbol, at)} else {symbol.to_owned()};
     match &status.state {
         SourceState::Live(at) => (heard("●", *at), theme.good()),
         SourceState::Limited { at, .. } => (heard("▲", *at), theme.warning()),
@@ -260,10 +256,7 @@ fn incident_counts(app: &App, long: bool) -> Vec<Part> {
         Some((critical, _)) => Some((format!("✖ {critical} critical"), theme.broken())),
     });
     if let Some((_, warnings @ 1..)) = counts {
-        let text = match long {
-            true => counted(warnings, "warning"),
-            false => warnings.to_string(),
-        };
+        let text = if long {counted(warnings, "warning")} else {warnings.to_string()};
         parts.push((format!("▲ {text}"), theme.warning()));
     }
     let snoozed = app.incidents.snoozed(app.now).count();

@@ -150,10 +150,7 @@ let is_written = text.is_some();
             .to_zoned(self.zone.clone())
             .strftime("%Y-%m-%d %H:%M")
             .to_string();
-        match at > self.now {
-            true => format!("{local} (in {})", age(Some(self.now), at)),
-            false => format!("{local} ({} ago)", age(Some(at), self.now)),
-        }
+        if at > self.now {format!("{local} (in {})", age(Some(self.now), at))} else {format!("{local} ({} ago)", age(Some(at), self.now))}
     }
 
     fn plain(&self, value: &Value) -> String {

@@ -113,12 +113,9 @@ impl Detail {
     pub(super) fn go_to_link(&mut self, lines: &[DetailLine], forwards: bool) {
         let cursor = self.cursor;
         let links = || (0..lines.len()).filter(|at| lines[*at].link().is_some());
-        let next = match forwards {
-            true => links().find(|at| *at > cursor).or_else(|| links().next()),
-            false => links()
+        let next = if forwards {links().find(|at| *at > cursor).or_else(|| links().next())} else {links()
                 .rfind(|at| *at < cursor)
-                .or_else(|| links().next_back()),
-        };
+                .or_else(|| links().next_back())};
         self.cursor = next.unwrap_or(cursor);
     }
 

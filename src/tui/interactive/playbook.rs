@@ -137,10 +137,7 @@ pub(super) fn on_found(app: &mut App, id: u64, found: Result<Vec<PlaybookRun>, S
 fn offer(app: &mut App, runs: Vec<PlaybookRun>) {
     let has_one_host = runs.windows(2).all(|pair| pair[0].entry == pair[1].entry);
     let choices = runs.iter().map(|run| {
-        let label = match has_one_host {
-            true => run.playbook.clone(),
-            false => format!("{} on {}", run.playbook, run.entry.at),
-        };
+        let label = if has_one_host {run.playbook.clone()} else {format!("{} on {}", run.playbook, run.entry.at)};
         (label, run.selection.clone())
     });
     picker::playbooks(app, choices);

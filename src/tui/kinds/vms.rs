@@ -37,10 +37,7 @@ pub(crate) fn status_level(vm: &Vm) -> Level {
         _ if vm.conditions.as_slice().holds("Failure") => Level::Critical,
         "Stopped" => Level::Off,
         "" | "Running" | "Starting" | "Stopping" | "Migrating" | "Provisioning"
-        | "WaitingForReceiver" => match vm.is_in_order() && vm.restart_required().is_none() {
-            true => Level::Ok,
-            false => Level::Warning,
-        },
+        | "WaitingForReceiver" => if vm.is_in_order() && vm.restart_required().is_none() {Level::Ok} else {Level::Warning},
         "Paused" if vm.is_in_order() => Level::Warning,
         "WaitingForVolumeBinding" | "Terminating" => Level::Warning,
         _ => Level::Critical,

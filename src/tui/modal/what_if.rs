@@ -257,10 +257,7 @@ fn verdict(theme: &Theme, answer: &Answer, room: usize) -> Line<'static> {
     let memory = bytes(answer.each[1].value().unsigned_abs());
     let total = format!("requests {}", answer.consumes());
     let each = format!("   each requests {} CPU, {memory}", answer.each[0]);
-    let summary = match width(&total) + width(&each) + 14 <= room {
-        true => total + &each,
-        false => total,
-    };
+    let summary = if width(&total) + width(&each) + 14 <= room {total + &each} else {total};
     let style = style.add_modifier(ratatui::style::Modifier::BOLD);
     Line::from(vec![
         Span::styled(format!(" {symbol} {:8}", answer.verdict()), style),

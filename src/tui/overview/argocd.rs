@@ -126,10 +126,7 @@ pub(super) fn pane(app: &App, width: u16, mut free_rows: usize) -> Pane {
 /// that they deploy to, so the selected namespace matters only if there are none.
 pub(in crate::tui) fn shown_freshness(app: &App, is_empty: bool) -> Freshness {
     let whole = freshness(&app.inventory);
-    match is_empty && whole == *app.inventory.freshness(Kind::App) {
-        true => namespace::freshness(app, Kind::App),
-        false => whole,
-    }
+    if is_empty && whole == *app.inventory.freshness(Kind::App) {namespace::freshness(app, Kind::App)} else {whole}
 }
 
 /// Returns the freshness of the applications: that of the worst configured instance or, if there is

@@ -56,10 +56,7 @@ let namespace = app.namespace.as_deref()?;
 
     /// Returns the count for the header.
     pub(in crate::tui) fn label(&self, theme: &Theme, long: bool) -> (String, Style) {
-        let place = match long {
-            true => "in other namespaces",
-            false => "elsewhere",
-        };
+        let place = if long {"in other namespaces"} else {"elsewhere"};
         let text = format!("{} {place}", self.figure());
         match self.worst.map(|level| theme.symbol(level)) {
             Some((symbol, style)) => (format!("{symbol} {text}"), style),

@@ -490,10 +490,7 @@ pub(in crate::tui) fn incomplete(app: &App) -> Option<String> {
     };
     let is_loading =
         record.dump_gap.is_none() && record.unanswered.iter().all(Unanswered::is_pending);
-    Some(match is_loading {
-        true => format!("◌ Waiting for {}.", clean(&record.names())),
-        false => format!("? Not checked in full: {}.", clean(&summary)),
-    })
+    Some(if is_loading {format!("◌ Waiting for {}.", clean(&record.names()))} else {format!("? Not checked in full: {}.", clean(&summary))})
 }
 
 /// Returns the text of an empty pane. It says "no incidents" only if every source was read.

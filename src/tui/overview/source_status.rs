@@ -95,10 +95,7 @@ fn skipped_files(app: &App, summary: &DumpSummary, width: u16) -> Vec<Line<'stat
     let Some(gap) = summary.gap() else {
         return Vec::new();
     };
-    let rest = match summary.skipped.len() > MAX_SKIPPED {
-        true => " (quit to see the full list)",
-        false => "",
-    };
+    let rest = if summary.skipped.len() > MAX_SKIPPED {" (quit to see the full list)"} else {""};
     let heading = format!("Incomplete: {gap}{rest}. {}", summary.read_line());
     let mut lines = problem_lines(app, "⊘", &heading, width, 1);
     let rows = if summary.skipped.len() == 1 {

@@ -37,10 +37,7 @@ let mut error = None;
                 continue;
             }
             let literal = || Pattern::literal(word, finds_json_fields);
-            let pattern = match is_quoted {
-                true => literal(),
-                false => Pattern::expression(word, finds_json_fields),
-            };
+            let pattern = if is_quoted {literal()} else {Pattern::expression(word, finds_json_fields)};
             let pattern = pattern.or_else(|err| {
                 error.get_or_insert(err);
                 literal()

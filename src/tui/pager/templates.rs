@@ -88,10 +88,7 @@ let total = self.catalog.total;
             counted(total, "pattern"),
             counted(self.lines, "line")
         );
-        match listed < total {
-            true => format!("top {listed} of {all}"),
-            false => all,
-        }
+        if listed < total {format!("top {listed} of {all}")} else {all}
     }
 
     /// Draws the list, scrolled to its cursor and `sideways` characters to the right.

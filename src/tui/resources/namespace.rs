@@ -69,10 +69,7 @@ let Some(selected) = selected else {
         Freshness::Partial(_, denial) | Freshness::Forbidden(denial) => {
             // a denial of anything else, such as discovery, keeps the watch from starting
             let is_tried = is_requested && *denial.resource == *kind.plural_group();
-            match is_tried && *denial.namespace != *selected {
-                true => Freshness::Waiting,
-                false => Freshness::Forbidden(denial.clone()),
-            }
+            if is_tried && *denial.namespace != *selected {Freshness::Waiting} else {Freshness::Forbidden(denial.clone())}
         }
         Freshness::Stale { why, retry, .. }
             if app.inventory.why_not_read(kind, selected).is_some() =>

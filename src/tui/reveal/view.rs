@@ -56,10 +56,7 @@ fn key_lines(app: &App, dialog: &RevealDialog, room: usize, visible: usize) -> V
     let offset = (dialog.cursor + 1).saturating_sub(visible);
     let names = dialog.names().iter().enumerate().skip(offset).take(visible);
     let lines = names.map(|(at, name)| {
-        let (mark, style) = match at == dialog.cursor {
-            true => ('▶', app.theme.selected()),
-            false => (' ', app.theme.text()),
-        };
+        let (mark, style) = if at == dialog.cursor {('▶', app.theme.selected())} else {(' ', app.theme.text())};
         Line::styled(pad(&format!(" {mark} {name}"), room, false), style)
     });
     let keys = counted(dialog.names().len(), "key");

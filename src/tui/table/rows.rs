@@ -149,10 +149,7 @@ let old = &self.objects;
             object: (self.spec.accessors.object)(object),
             level: self.levels[row],
             cells: (0..)
-                .map_while(|at| match hidden.contains(&at) {
-                    true => Some(Cell::text("")),
-                    false => self.fields.cell(source, object, at),
-                })
+                .map_while(|at| if hidden.contains(&at) {Some(Cell::text(""))} else {self.fields.cell(source, object, at)})
                 .collect(),
         }
     }

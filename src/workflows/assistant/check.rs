@@ -226,10 +226,7 @@ fn failed(err: &FixError) -> EditStatus {
         _ => false,
     };
     let reason = err.to_string();
-    match lacks_input {
-        true => EditStatus::NotChecked { reason },
-        false => EditStatus::Rejected { reason },
-    }
+    if lacks_input {EditStatus::NotChecked { reason }} else {EditStatus::Rejected { reason }}
 }
 
 #[cfg(test)]

@@ -75,10 +75,7 @@ let depth_below = depth.checked_sub(1)?;
 Some(paths(&path, child, depth_below))
     });
     let below: Vec<String> = below.flatten().collect();
-    match below.is_empty() && !above.is_empty() {
-        true => vec![above.to_owned()],
-        false => below,
-    }
+    if below.is_empty() && !above.is_empty() {vec![above.to_owned()]} else {below}
 }
 
 /// Describes the certificates in every string, which may be encoded as those of a Secret are. Other

@@ -130,10 +130,7 @@ pub(super) async fn run(args: &RestoreArgs, ctx: &Ctx) -> Result<Exit, Exit> {
             .filter(|name| !name.is_empty())
             .map(Text::from),
         // A restore beside the original may start pods, so it is never chosen unasked.
-        placement: Some(match is_beside {
-            true => Placement::Beside(args.name.clone()),
-            false => Placement::InPlace,
-        }),
+        placement: Some(if is_beside {Placement::Beside(args.name.clone())} else {Placement::InPlace}),
         storage_class: args.storage_class.as_deref().map(Text::from),
     };
     let pvc = args.pvc.as_ref().map(|key| Kind::Claim.at(key));

@@ -26,10 +26,7 @@ impl UpgradeList {
     pub(super) fn of(inventory: &Inventory, only: Option<&str>) -> Self {
         // The report names a cluster that cannot be read once, elsewhere.
         let is_unavailable = inventory.read_record().is_cluster_unavailable();
-        let mut found = match is_unavailable {
-            true => of_hosts(inventory),
-            false => upgrades(inventory),
-        };
+        let mut found = if is_unavailable {of_hosts(inventory)} else {upgrades(inventory)};
         if let Some(namespace) = only {
             found
                 .pending

@@ -390,10 +390,7 @@ let group = &contest.groups[own];
             .counts
             .iter()
             .filter(|(domain, _)| !usable.contains_key(*domain));
-        let minimum = match skew.lacks_domains() {
-            true => Some(0),
-            false => unusable.map(|(_, count)| *count).min(),
-        };
+        let minimum = if skew.lacks_domains() {Some(0)} else {unusable.map(|(_, count)| *count).min()};
         minimum.map_or(!usable.is_empty(), |minimum| {
             let to_fill = usable
                 .keys()

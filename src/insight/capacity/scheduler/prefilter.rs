@@ -43,10 +43,7 @@ impl<'a> Snapshot<'a> {
 impl<'a> Request<'a> {
     fn new(snapshot: &Snapshot<'a>, pod: &'a Pod, source: Option<usize>) -> Self {
         let inventory = snapshot.inventory;
-        let followers = match pod.meta.carries_machine() {
-            true => kubevirt::hotplug_pods(inventory, pod),
-            false => Vec::new(),
-        };
+        let followers = if pod.meta.carries_machine() {kubevirt::hotplug_pods(inventory, pod)} else {Vec::new()};
         let pods = || std::iter::once(pod).chain(followers.iter().copied());
         let amounts = amounts(snapshot, pods());
         let volumes: Vec<_> = pods()

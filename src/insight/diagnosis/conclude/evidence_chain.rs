@@ -216,15 +216,12 @@ fn events(cx: &Context<'_>, object: &Object, reference: &ObjectRef) -> Vec<Evide
     let newest = || events.iter().rev();
     let warnings = newest().filter(|event| event.warning);
     for event in warnings.chain(newest().filter(|event| !event.warning)) {
-        let routine = match event.warning {
-            true => event.reason == "BackOff",
-            false => {
+        let routine = if event.warning {event.reason == "BackOff"} else {
                 !TELLING_REASONS
                     .iter()
                     .any(|part| event.reason.contains(part))
                     || event.message.starts_with("Stopping container")
-            }
-        };
+            };
         if routine || reasons.contains(&&event.reason) || cx.is_past(event, &events) {
             continue;
         }

@@ -224,10 +224,7 @@ impl<'a> Context<'a> {
         evidence: Vec<Evidence>,
         facts: &[(&str, &str)],
     ) -> bool {
-        match fault {
-            true => self.report(cause, object, confidence, evidence, facts),
-            false => self.note(cause, object, evidence, facts),
-        }
+        if fault {self.report(cause, object, confidence, evidence, facts)} else {self.note(cause, object, evidence, facts)}
         fault
     }
 

@@ -157,10 +157,7 @@ impl Fault {
 
     fn of(error: &ErrorText) -> Self {
         if UNRESOLVED.is_match(&error.text) && !NO_HOST.is_match(&error.text) {
-            return match error.has(&["timeout", "timed out", "misbehaving", "refused"]) {
-                true => Self::LookupUnanswered,
-                false => Self::Unresolved,
-            };
+            return if error.has(&["timeout", "timed out", "misbehaving", "refused"]) {Self::LookupUnanswered} else {Self::Unresolved};
         }
         let lacks = |things: &[&str]| error.has(things) && error.has(&["not exist", "n't exist"]);
         match FAULTS.first_in(&error.lower) {

@@ -234,10 +234,7 @@ impl Entry {
         let below = self
             .rest
             .lines()
-            .map(|text| match formats::is_detail(text) {
-                true => line::message(text),
-                false => text.to_owned(),
-            });
+            .map(|text| if formats::is_detail(text) {line::message(text)} else {text.to_owned()});
         let parts: Vec<String> = [line::message(&self.text)]
             .into_iter()
             .chain(below)

@@ -79,10 +79,7 @@ impl<'a> Log<'a> {
             let is_source = text.starts_with("    ") && log.lines.last().is_some_and(is_frame);
             let at = log.lines.len();
             let index = *known.entry((shape_of(text), is_source)).or_insert_with(|| {
-                let (role, status) = match is_source {
-                    true => (Role::Frame, None),
-                    false => line::role_and_status(text),
-                };
+                let (role, status) = if is_source {(Role::Frame, None)} else {line::role_and_status(text)};
                 log.shapes.push(Shape {
                     role,
                     status,

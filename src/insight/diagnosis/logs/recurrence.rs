@@ -134,10 +134,7 @@ let template = self.template;
         });
         let mut after = self.after().map(|at| self.templates.at(at).outcome);
         let is_idle = fails_requests && !after.any(|outcome| outcome == Outcome::Success);
-        let quiet_limit = (i64::from(OVERDUE) * self.longest_pause()).max(match is_idle {
-            true => MIN_QUIET_WITHOUT_REQUESTS,
-            false => MIN_QUIET,
-        });
+        let quiet_limit = (i64::from(OVERDUE) * self.longest_pause()).max(if is_idle {MIN_QUIET_WITHOUT_REQUESTS} else {MIN_QUIET});
         let quiet = log.time(log.lines.len() - 1).zip(last.stamp);
         let onset = self.onset(first.stamp);
         let has_stopped = quiet.is_some_and(|(end, last)| end.since(last) > quiet_limit)
@@ -238,10 +235,7 @@ let since = self.after().filter(counts).count();
             |percent: usize, others: usize| failures * 100 >= percent * (failures + others);
         let successes = most(Outcome::Success);
         let is_doubtful = successes > 0 || self.wording.has(Sense::Rejection);
-        let percent = match self.template.role == Role::Warning || self.wording.has(Sense::Retry) {
-            true => FREQUENT_TOLERATED_PERCENT,
-            false => FREQUENT_PERCENT,
-        };
+        let percent = if self.template.role == Role::Warning || self.wording.has(Sense::Retry) {FREQUENT_TOLERATED_PERCENT} else {FREQUENT_PERCENT};
         self.wording.has(Sense::Unwritable)
             || (!is_doubtful || failures >= MIN_DOUBTFUL_OCCURRENCES)
                 && !self.is_background(&self.recent[self.recent.len() - failures..], &tally)

@@ -154,10 +154,7 @@ pub(crate) fn misconfiguration(
     }
     let mut codes = ["404", "400", "401", "403", "405"].into_iter();
     if let Some(code) = codes.find(|code| event.message.contains(&format!("statuscode: {code}"))) {
-        return match code == "404" && failure.count >= probe.failures {
-            true => plain("path", confidence::CONFIRMED, code),
-            false => plain("path", confidence::STRONG, code),
-        };
+        return if code == "404" && failure.count >= probe.failures {plain("path", confidence::CONFIRMED, code)} else {plain("path", confidence::STRONG, code)};
     }
     let unreachable = has_any(event, &NOT_LISTENING) || event.message.contains("strconv.Atoi");
     if unreachable

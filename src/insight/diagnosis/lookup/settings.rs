@@ -241,10 +241,7 @@ impl<'a> Settings<'a> {
             let is_code = is_script || text.starts_with("#!");
             for (line, number) in text.lines().zip(1..=MAX_LINES) {
                 let line = line.trim();
-                let list = match line.starts_with(['#', ';']) || line.starts_with("//") {
-                    true => &mut settings.comments,
-                    false => &mut settings.all,
-                };
+                let list = if line.starts_with(['#', ';']) || line.starts_with("//") {&mut settings.comments} else {&mut settings.all};
                 if !line.is_empty() {
                     let source = Source::Line(file.object.clone(), file.key.clone(), number);
                     list.push(setting(source, Some(line.into()), is_code));
@@ -413,10 +410,7 @@ impl<'a> Settings<'a> {
 /// Masks the value of a variable, or a command, which has no name.
 fn masked(cx: &Context<'_>, name: &Text, text: &str) -> String {
     let is_hidden = || is_secret(name, text) || Sensitivity::of(name).hides(text);
-    let mask = || match !name.is_empty() && is_hidden() {
-        true => INLINE_MASK.to_owned(),
-        false => Masked::command(text).into_string(),
-    };
+    let mask = || if !name.is_empty() && is_hidden() {INLINE_MASK.to_owned()} else {Masked::command(text).into_string()};
     let key = (name.clone(), text.to_owned());
     String::clone(&cx.memo.masked.get(cx.inventory(), key, mask))
 }

@@ -153,10 +153,7 @@ fn rollout(cx: &Context<'_>, pod: &Pod, finding: &Finding) -> Option<Lead> {
     }
     let number = rollout.number;
 let baseline = rollout.baseline;
-    let state = match rollout.baseline_is_ready {
-        true => "the working",
-        false => "the previous",
-    };
+    let state = if rollout.baseline_is_ready {"the working"} else {"the previous"};
     let only = match rollout.differences.len() {
         1 => "only ",
         _ => "",

@@ -221,10 +221,7 @@ fn log(cx: &mut Context<'_>, object: &ObjectRef, key: &LogKey) -> bool {
     let bursts = stopped
         .into_iter()
         .filter(|error| !fault && error.course.onset != Onset::Waiting);
-    let (cause, errors) = match fault {
-        true => (causes::REPEATED_IN_LOG, ongoing),
-        false => (causes::PAST_ERROR_BURST, bursts.collect()),
-    };
+    let (cause, errors) = if fault {(causes::REPEATED_IN_LOG, ongoing)} else {(causes::PAST_ERROR_BURST, bursts.collect())};
     if let Some(error) = repeated_errors::most_telling(&digest, &errors) {
         let signal = signal(&error.entry);
         let before = repeated_errors::line_before(&signal, error);

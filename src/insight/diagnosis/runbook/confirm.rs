@@ -87,10 +87,7 @@ impl Confirmation {
         } = check_all(&self.conditions, value)?;
         captured.extend(premise.captured);
         let is_confirmed = is_known && premise.is_known && self.conditions.iter().any(can_refute);
-        Some(match is_confirmed {
-            true => Agreement::Confirmed(captured),
-            false => Agreement::Open(captured),
-        })
+        Some(if is_confirmed {Agreement::Confirmed(captured)} else {Agreement::Open(captured)})
     }
 }
 

@@ -94,13 +94,10 @@ fn words(text: &str) -> Vec<Word<'_>> {
 
 /// Returns the endpoints in a text, in its order. An address in parentheses follows its name.
 pub(crate) fn in_text(text: &str) -> Vec<Endpoint> {
-    let text: Cow<'_, str> = match text.contains("::1") {
-        true => text
+    let text: Cow<'_, str> = if text.contains("::1") {text
             .replace("[::1]", "localhost")
             .replace(" ::1:", " localhost:")
-            .into(),
-        false => text.into(),
-    };
+            .into()} else {text.into()};
     let words = words(&text);
     let hosts = (0..words.len()).filter(|at| is_host(words[*at].text));
     let mut found: Vec<Endpoint> = hosts.filter_map(|at| endpoint_at(&words, at)).collect();

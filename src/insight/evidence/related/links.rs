@@ -178,10 +178,7 @@ let search = self.search;
             let count = counts.entry((to.kind.clone(), cost)).or_default();
             let nth = std::mem::replace(count, *count + 1);
             let replicas = ["Pod", "ReplicaSet", "ControllerRevision", "Job", "Node"];
-            let crowding = match cost > 2 || replicas.contains(&to.kind.as_str()) {
-                true => (nth < SAMPLE).then_some(nth * SAMPLE_STEP)?,
-                false => ASIDE * u32::from(nth >= CROWD),
-            };
+            let crowding = if cost > 2 || replicas.contains(&to.kind.as_str()) {(nth < SAMPLE).then_some(nth * SAMPLE_STEP)?} else {ASIDE * u32::from(nth >= CROWD)};
             let is_elsewhere = !search.home.contains_key(&to.key.namespace)
                 && to.key.namespace != self.from.object.key.namespace;
             let is_aside = is_settled && is_elsewhere && !self.is_failing(&to);

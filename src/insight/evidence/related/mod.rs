@@ -82,10 +82,7 @@ let subject = &diagnosis.subject;
                 Object::Node(node) => Some(node.meta.name().clone()),
                 _ => None,
             });
-        let namespace = match subject.kind == Kind::Namespace.as_str() {
-            true => subject.key.name.as_str(),
-            false => subject.key.namespace.as_str(),
-        };
+        let namespace = if subject.kind == Kind::Namespace.as_str() {subject.key.name.as_str()} else {subject.key.namespace.as_str()};
         let members = |namespace: &str| {
             let objects = inventory.objects_in(Some(namespace));
             let objects: Vec<ObjectRef> = objects.iter().map(Object::reference).collect();
@@ -157,10 +154,7 @@ let unowned = members.iter().filter(is_unowned).cloned();
 
     /// Returns the related objects, the closest first. Each manifest that is read may add more.
     pub(super) fn run(&self, input: &DiagnosisInput<'_>, manifests: &Manifests) -> Vec<Related> {
-        let max_distance = match self.is_confirmed {
-            true => MAX_DISTANCE_CONFIRMED,
-            false => MAX_DISTANCE,
-        };
+        let max_distance = if self.is_confirmed {MAX_DISTANCE_CONFIRMED} else {MAX_DISTANCE};
         let mut queue: BTreeSet<Related> = self.starts.iter().cloned().collect();
         let mut found: Vec<Related> = Vec::new();
         while let Some(next) = queue.pop_first() {

@@ -100,10 +100,7 @@ let image = &*previous.image;
     if failing.container.image != current.image {
         return Err(NoFix::AlreadyApplied(target.object.clone()));
     }
-    let state = match revision.is_serving {
-        true => "whose pods are still ready",
-        false => "the last one with another image",
-    };
+    let state = if revision.is_serving {"whose pods are still ready"} else {"the last one with another image"};
     let reason = format!(
         "The container fails with {}. {image} is the image of revision {}, {state}.",
         current.image, revision.number

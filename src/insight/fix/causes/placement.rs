@@ -50,10 +50,7 @@ let Some((pod, _)) = pod else {
     let is_met = narrow(&mut nodes, |node| {
         required.iter().any(|term| term.accepts(node))
     });
-    let terms = match is_met {
-        true => &[],
-        false => items(&target.at(&affinity(REQUIRED))["nodeSelectorTerms"]),
-    };
+    let terms = if is_met {&[]} else {items(&target.at(&affinity(REQUIRED))["nodeSelectorTerms"])};
 
     let expressions = terms
         .iter()
@@ -87,14 +84,11 @@ let Some((pod, _)) = pod else {
         .map(|term| json!({"weight": 100, "preference": term}));
     edits.extend(weighted.map(|term| append(affinity(PREFERRED), term)));
     edits.extend((!terms.is_empty()).then(|| remove(affinity(REQUIRED))));
-    match unmet.len() == selector.len() {
-        true => edits.push(remove(selector_path)),
-        false => edits.extend(
+    if unmet.len() == selector.len() {edits.push(remove(selector_path))} else {edits.extend(
             unmet
                 .iter()
                 .map(|(key, _)| remove(selector_path.clone().keys(&[key]))),
-        ),
-    }
+        )}
 
     let mut constraints: Vec<String> = unmet
         .iter()
@@ -102,18 +96,15 @@ let Some((pod, _)) = pod else {
         .collect();
     constraints.extend((!terms.is_empty()).then(|| "the required node affinity".to_owned()));
     let constraints = constraints.join(" and ");
-    let (summary, reason) = match is_gone {
-        true => (
+    let (summary, reason) = if is_gone {(
             format!("Let {name} run on another node"),
             format!("No node has {constraints}."),
-        ),
-        false => (
+        )} else {(
             format!("Let {name} prefer its nodes instead of requiring them"),
             format!(
                 "No available node meets {constraints}. As a preference, it is still followed whenever a node does."
             ),
-        ),
-    };
+        )};
     let mut proposal = target.propose(summary, reason, edits)?;
     let note = "If the pod needs a device or data of those nodes, label or restore a node instead.";
     proposal.notes.push(note.into());

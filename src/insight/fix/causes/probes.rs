@@ -39,15 +39,12 @@ let label = failing.label();
         .map_or(&[][..], |grounds| grounds.probe_ports.as_slice());
     let [(port, evidence)] = found else {
         let ports: Vec<String> = found.iter().map(|(port, _)| port.to_string()).collect();
-        return undecided(match ports.is_empty() {
-            true => format!(
+        return undecided(if ports.is_empty() {format!(
                 "nothing shows which port {label} serves: set the port of its {probe} probe"
-            ),
-            false => format!(
+            )} else {format!(
                 "{label} has the ports {}: decide which one its {probe} probe should use",
                 ports.join(", ")
-            ),
-        });
+            )});
     };
     let port_of =
         |field: &str| handler(&container.spec[field]).map(|(key, spec)| (key, &spec["port"]));

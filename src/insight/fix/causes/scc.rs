@@ -61,12 +61,9 @@ let fields = remedy.fields();
         (false, true) => format!("Grant SCC {scc} to ServiceAccount {account}"),
         (false, false) => format!("Remove {fields} from {name} and grant it SCC {scc}"),
     };
-    let reason = match remedy.refused.is_empty() {
-        true => {
+    let reason = if remedy.refused.is_empty() {
             format!("SCC {scc} is the narrowest that allows every field of the pods of {name}.")
-        }
-        false => format!("SCC {scc} admits the pods of {name} without {fields}."),
-    };
+        } else {format!("SCC {scc} admits the pods of {name} without {fields}.")};
     let mut proposal = target.proposal(summary, reason, removals(target, pod, sccs, remedy)?);
     check_template(&proposal, &target.manifest).ok()?;
     if proposal.edits.is_empty() {

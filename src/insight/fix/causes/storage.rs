@@ -166,13 +166,10 @@ let name = declared.claim.meta.name();
         .collect();
     let Some((class, why)) = choose_class(input, &usable, wrong, is_shared) else {
         let names: Vec<&str> = usable.iter().map(|class| &**class.meta.name()).collect();
-        return undecided(match names.is_empty() {
-            true => format!("no StorageClass can provision PVC {name}: create one"),
-            false => format!(
+        return undecided(if names.is_empty() {format!("no StorageClass can provision PVC {name}: create one")} else {format!(
                 "decide which StorageClass PVC {name} should use: {}",
                 names.join(", ")
-            ),
-        });
+            )});
     };
     let problem = match &*cause.runbook {
         causes::STORAGECLASS_MISSING => format!("StorageClass {wrong} does not exist"),
@@ -210,11 +207,8 @@ fn choose_class<'c>(
         is_typo(name, wrong)
             || !wrong.is_empty() && (name.contains(wrong) || wrong.contains(&**name))
     });
-    similar.or_else(|| match is_shared {
-        true => find("the only one with shared storage", &|class| {
+    similar.or_else(|| if is_shared {find("the only one with shared storage", &|class| {
             is_shared_class(input.inventory, input.profile, class.meta.name())
-        }),
-        false => find("the only one that can provision it", &|_| true)
-            .or_else(|| find("the default StorageClass", &StorageClass::is_default)),
-    })
+        })} else {find("the only one that can provision it", &|_| true)
+            .or_else(|| find("the default StorageClass", &StorageClass::is_default))})
 }

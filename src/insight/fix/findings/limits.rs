@@ -40,14 +40,8 @@ let mut chosen = Vec::new();
             continue;
         };
         let is_memory = resource == "memory";
-        let show = |amount: Quantity| match is_memory {
-            true => amount.in_manifest(),
-            false => amount.to_string(),
-        };
-        let (what, risk) = match is_memory {
-            true => ("memory", "one leak can take down the whole node"),
-            false => ("CPU", "a busy container can slow the others on its node"),
-        };
+        let show = |amount: Quantity| if is_memory {amount.in_manifest()} else {amount.to_string()};
+        let (what, risk) = if is_memory {("memory", "one leak can take down the whole node")} else {("CPU", "a busy container can slow the others on its node")};
         let usage = pods
             .iter()
             .filter_map(|pod| inventory.usage_of(&pod.meta.key));

@@ -67,10 +67,7 @@ impl<'a> Source<'a> {
     }
 
     pub(crate) fn operator(&self) -> Operator {
-        match self.object.kind.ends_with("Store") {
-            true => Operator::ExternalSecrets,
-            false => Operator::CertManager,
-        }
+        if self.object.kind.ends_with("Store") {Operator::ExternalSecrets} else {Operator::CertManager}
     }
 
     /// Returns the URL of its provider.

@@ -57,10 +57,7 @@ impl Cache {
                 .diagnosis
                 .iter()
                 .any(|found| !found.wanted.is_empty());
-            let turn = match awaits_logs && cached.stamp.has_new_logs(case) {
-                true => Turn::Logs,
-                false => Turn::Old,
-            };
+            let turn = if awaits_logs && cached.stamp.has_new_logs(case) {Turn::Logs} else {Turn::Old};
             all.insert((
                 turn,
                 Some(cached.stamp.time()),

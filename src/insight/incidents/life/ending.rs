@@ -246,10 +246,7 @@ impl Judge<'_> {
                 .alerts
                 .iter()
                 .flat_map(|firing| &firing.alerts);
-            return match firing.any(|alert| alert.name() == object.key.name) {
-                true => Verdict::unconfirmed("an alert of its name still fires"),
-                false => Verdict::repaired("the alert no longer fires"),
-            };
+            return if firing.any(|alert| alert.name() == object.key.name) {Verdict::unconfirmed("an alert of its name still fires")} else {Verdict::repaired("the alert no longer fires")};
         }
         if object.is_guest() {
             return self.guest(object);
@@ -392,10 +389,7 @@ impl Judge<'_> {
                 None => Verdict::not_reported(),
             };
         }
-        match guest.status == "running" && has_started {
-            true => Verdict::repaired("it runs again"),
-            false => Verdict::not_reported(),
-        }
+        if guest.status == "running" && has_started {Verdict::repaired("it runs again")} else {Verdict::not_reported()}
     }
 }
 

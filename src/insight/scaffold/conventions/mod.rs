@@ -153,10 +153,7 @@ if has_kind && objects.len() == 1 && let Some(name) = file_name(&models) && !pat
         for at in SERVED_BY {
             let own = new.pointer(at);
             let is_same = |one: &&Declared| one.manifest.pointer(at) == own;
-            match found.iter().any(is_same) {
-                true => found.retain(is_same),
-                false => found.retain(|one| one.manifest.pointer(at).is_none()),
-            }
+            if found.iter().any(is_same) {found.retain(is_same)} else {found.retain(|one| one.manifest.pointer(at).is_none())}
         }
         let models = |objects: Vec<&'a Declared>| -> Vec<Model<'a>> {
             objects

@@ -155,12 +155,9 @@ impl<'a> Placement<'a> {
             && let Some((path, values, missing)) = self.parameter_file(site)
         {
             found = self.generated(site, Some((&path, &values)));
-            let text = match path.ends_with(".json") {
-                true => serde_json::to_string_pretty(&values)
+            let text = if path.ends_with(".json") {serde_json::to_string_pretty(&values)
                     .ok()
-                    .map(|text| text + "\n"),
-                false => yaml::to_string(&values).ok(),
-            };
+                    .map(|text| text + "\n")} else {yaml::to_string(&values).ok()};
 if text.is_none() { found = None; }
 if found.is_some() && let Some(text) = text {
                 if !missing.is_empty() {
@@ -214,10 +211,7 @@ if found.is_some() && let Some(text) = text {
         parameters: Option<(&String, &Value)>,
     ) -> Option<DeclaredApp<'a>> {
         let Shape { entry, base, .. } = &self.shape;
-        let file = match self.shape.is_kustomized {
-            true => "kustomization.yaml",
-            false => "deployment.yaml",
-        };
+        let file = if self.shape.is_kustomized {"kustomization.yaml"} else {"deployment.yaml"};
         let new = [entry, base].map(|dir| (format!("{dir}/{file}"), Vec::new()));
         let mut new = Documents::from(new);
         new.extend(parameters.map(|(path, values)| (path.clone(), vec![values.clone()])));

@@ -140,10 +140,7 @@ impl PveWriter {
             TaskEnd::Failed(err) => WaitResult::Failed(err),
             TaskEnd::Unknown(err) => {
                 let message = format!("{err} (task {upid}). Now {}", self.describe(target).await);
-                match self.stop.is_requested() {
-                    true => WaitResult::Stopped(message),
-                    false => WaitResult::Unknown(message),
-                }
+                if self.stop.is_requested() {WaitResult::Stopped(message)} else {WaitResult::Unknown(message)}
             }
         }
     }

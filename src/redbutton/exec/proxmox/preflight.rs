@@ -92,10 +92,7 @@ impl PveWriter {
         let entries = entries.filter_map(|(key, value)| Some((key.as_str(), value.as_str()?)));
         let volumes = GuestVolume::all_in(entries);
         // a response without any volume clears none
-        match volumes.is_empty() {
-            true => SnapshotVolumes::Unreadable,
-            false => SnapshotVolumes::Known(volumes),
-        }
+        if volumes.is_empty() {SnapshotVolumes::Unreadable} else {SnapshotVolumes::Known(volumes)}
     }
 
     async fn archive(&self, node: &str, volume: &str) -> Archive {
@@ -125,10 +122,7 @@ let kind = task.kind;
                 Some(format!("{blocked}, or you add --overrule-shutdown 1"))
             } else {
                 plan.overrule_shutdown(target);
-                match plan.runs_as_typed {
-                    true => None,
-                    false => self.cannot_abort(&task, target).await,
-                }
+                if plan.runs_as_typed {None} else {self.cannot_abort(&task, target).await}
             };
         if let Some(text) = warning {
             plan.impact.retain(|line| line.text != overruling(target));

@@ -130,10 +130,7 @@ let size = pv.capacity.bytes();
             backup => (false, format!("no proven backup: {}", backup.reason)),
         },
     };
-    let (level, at_risk) = match is_safe {
-        true => (ImpactLevel::Plain, DataAtRisk::Nothing),
-        false => (ImpactLevel::Loss, DataAtRisk::Lost),
-    };
+    let (level, at_risk) = if is_safe {(ImpactLevel::Plain, DataAtRisk::Nothing)} else {(ImpactLevel::Loss, DataAtRisk::Lost)};
     lines.push(ImpactLine::new(level, format!("{pvc}: {verdict}")));
     // the PV controller leaves every CSI volume to its driver
     let is_csi = matches!(pv.backend, Backend::Csi { .. });
@@ -222,10 +219,7 @@ impl Free {
             Progress::Failed("was not deleted: its reclaim policy was changed back".into())
         } else if status["phase"] == "Failed" {
             let state = not_deleted(status["message"].as_str().unwrap_or("it gives no reason"));
-            match self.had_failed {
-                true => Progress::Retrying(state),
-                false => Progress::Failed(state),
-            }
+            if self.had_failed {Progress::Retrying(state)} else {Progress::Failed(state)}
         } else if let Some(message) = self.provisioner_error(session).await {
             Progress::Retrying(not_deleted(&message))
         } else {

@@ -132,10 +132,7 @@ let mut staying = Vec::new();
         target,
         command: "redbutton volumes unkeep".into(),
         impact,
-        at_risk: match pvcs.is_empty() {
-            true => DataAtRisk::Nothing,
-            false => DataAtRisk::Lost,
-        },
+        at_risk: if pvcs.is_empty() {DataAtRisk::Nothing} else {DataAtRisk::Lost},
         call: Call::Kubernetes(Arc::new(Unkeep {
             file,
             has_guard,

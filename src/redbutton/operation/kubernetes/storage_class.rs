@@ -136,12 +136,9 @@ struct Recreate {
 impl Recreate {
     async fn read(&self, session: &Session<'_>) -> Result<Value, DryRun> {
         let live = self.class.check(session).await?;
-        match items(&live["metadata"]["finalizers"]).is_empty() {
-            true => Ok(live),
-            false => Err(DryRun::Refused(
+        if items(&live["metadata"]["finalizers"]).is_empty() {Ok(live)} else {Err(DryRun::Refused(
                 "a finalizer would hold back its deletion".into(),
-            )),
-        }
+            ))}
     }
 
     async fn delete(&self, session: &Session<'_>, live: &Value) -> Result<Value, RequestError> {
@@ -189,14 +186,11 @@ impl Procedure for Recreate {
             };
             let name = &self.class.target.object.key.name;
             let options = text(&created["metadata"]["annotations"][SYNC_OPTIONS]);
-            match created["reclaimPolicy"] == RETAIN && without_forcing(options).is_none() {
-                true => Ok(format!(
+            if created["reclaimPolicy"] == RETAIN && without_forcing(options).is_none() {Ok(format!(
                     "StorageClass {name} has Retain, and no sync option recreates it"
-                )),
-                false => Err(WaitResult::Failed(format!(
+                ))} else {Err(WaitResult::Failed(format!(
                     "another client has created StorageClass {name} again as it was: push the patch first"
-                ))),
-            }
+                )))}
         })
     }
 }

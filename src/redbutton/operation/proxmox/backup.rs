@@ -101,13 +101,10 @@ let name = &*storage.name;
     options.push(("vmid", id.to_string()));
     let skipped = guest.unsaved_volumes(&Archive::NotRead);
     let skipped: Vec<&str> = skipped.iter().map(|(volume, _)| &*volume.key).collect();
-    let done = match skipped.is_empty() {
-        true => format!("{title} was backed up to {name}"),
-        false => format!(
+    let done = if skipped.is_empty() {format!("{title} was backed up to {name}")} else {format!(
             "{title} was backed up to {name}, without {}",
             skipped.join(", ")
-        ),
-    };
+        )};
     Step {
         way: format!("vzdump to {name}"),
         at_risk: DataAtRisk::Nothing,

@@ -59,13 +59,10 @@ let operation = change.operation;
         plan.impact.extend(power_after_rollback(change));
         let taken = change.snapshot.and_then(|snapshot| snapshot.at);
         if let GuestBackup::Usable(at) = guest.backup_status() && let Some(taken) = taken {
-            plan.undo = Some(match at > taken {
-                true => format!(
+            plan.undo = Some(if at > taken {format!(
                     "restore its backup from {} ago. Anything newer stays lost",
                     elapsed(at, now)
-                ),
-                false => "this cannot be undone: its last backup is older than the snapshot".into(),
-            });
+                )} else {"this cannot be undone: its last backup is older than the snapshot".into()});
         }
     }
     if operation == GuestOperation::Stop && guest.state() == GuestState::IoError {

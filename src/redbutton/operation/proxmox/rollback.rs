@@ -203,10 +203,7 @@ impl OperationPlan {
         self.impact
             .extend(lines.map(|(level, text)| ImpactLine::new(level, text)));
         let is_unsaved = self.rollbacks().any(|facts| facts.verdict.is_unsaved);
-        self.unsaved = match is_unsaved {
-            true => DataAtRisk::Lost,
-            false => DataAtRisk::Nothing,
-        };
+        self.unsaved = if is_unsaved {DataAtRisk::Lost} else {DataAtRisk::Nothing};
     }
 
     /// Whether a new backup of a guest would hold data for which its rollback needs the override.

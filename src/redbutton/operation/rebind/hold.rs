@@ -165,10 +165,7 @@ impl ManagingApp {
 
     async fn wait_until_idle(&self, session: &Session<'_>, timeout: Duration) -> Result<(), Halt> {
         let read = || async {
-            Ok(match self.terminate(session).await? {
-                true => Progress::Running("has not ended yet".into()),
-                false => Progress::Done("has ended".into()),
-            })
+            Ok(if self.terminate(session).await? {Progress::Running("has not ended yet".into())} else {Progress::Done("has ended".into())})
         };
         let title = format!("the sync of Argo CD app {}", self.app.meta.name());
         session.wait_for(&title, timeout, read).await?;
@@ -193,10 +190,7 @@ impl ManagingApp {
             Threat::Prunes(object) => format!("put {} back into Git", object.short()),
             Threat::Recreates(object) | Threat::MayRecreate(object) => {
                 let is_cleared = *object == Kind::Claim.at(pvc) && self.generator().is_none();
-                let place = match is_cleared {
-                    true => "Git",
-                    false => "Git and in the cluster",
-                };
+                let place = if is_cleared {"Git"} else {"Git and in the cluster"};
                 format!(
                     "remove Force and Replace from the sync options of {} in {place}",
                     object.short()

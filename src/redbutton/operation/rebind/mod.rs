@@ -147,10 +147,7 @@ fn step(inputs: &Inputs<'_>, wanted: &[(ObjectRef, Option<Key>)]) -> Result<Step
         .flat_map(|rebind| dialog::impact(inputs, rebind, all.len() == 1));
     let syncs = all.iter().flat_map(|rebind| rebind.to.sync_impact());
     Ok(Step {
-        way: match first.is_to_former_pvc() {
-            true => "under its old name".into(),
-            false => format!("as PVC {}", first.to.pvc),
-        },
+        way: if first.is_to_former_pvc() {"under its old name".into()} else {format!("as PVC {}", first.to.pvc)},
         target: Target {
             called: first.to.pvc.name.to_string(),
             ..Target::new(

@@ -185,13 +185,10 @@ let size = volume.capacity.bytes();
         let key = &pvc.meta.key;
 let field = self.field.join(".");
 let value = &self.value;
-        let last = match field.ends_with("storage") {
-            true => format!(
+        let last = if field.ends_with("storage") {format!(
                 " 4. Set it to {} again, which expands the volume if its class allows that.",
                 pvc.requested.in_manifest()
-            ),
-            false => String::new(),
-        };
+            )} else {String::new()};
         let steps = |place: &str| {
             format!(
                 "the present PVC {key} {}, and would be made again like that. 1. Set {field} to {value} in {place}. \

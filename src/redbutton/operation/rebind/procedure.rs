@@ -222,10 +222,7 @@ async fn execute(
     }
     let mut present = Vec::new();
     for rebind in rebinds {
-        present.push(match rebind.lets_pv_go() {
-            true => rebind.let_pv_go(session, trail).await?,
-            false => rebind.clone(),
-        });
+        present.push(if rebind.lets_pv_go() {rebind.let_pv_go(session, trail).await?} else {rebind.clone()});
     }
     let rebinds = &present;
     let holders = Vec::from_iter(rebinds.iter().flat_map(|rebind| &rebind.holder));

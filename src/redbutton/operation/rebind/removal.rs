@@ -73,13 +73,10 @@ impl Occupant {
     /// Returns the pods to delete, unless the dialog did not cover one of them.
     pub(super) async fn expected_pods(&self, session: &Session<'_>) -> Result<Vec<Value>, Halt> {
         let pods = self.users(session).await?;
-        match pods.iter().all(|pod| self.is_expected(pod)) {
-            true => Ok(pods),
-            false => Err(Halt::Changed(format!(
+        if pods.iter().all(|pod| self.is_expected(pod)) {Ok(pods)} else {Err(Halt::Changed(format!(
                 "the set of pods that use PVC {}",
                 self.pvc.meta.key
-            ))),
-        }
+            )))}
     }
 
     pub(super) async fn wait_until_gone(&self, session: &Session<'_>) -> Result<(), WaitResult> {

@@ -95,10 +95,7 @@ let options = self.options();
             return is_pruned.then_some(Threat::Prunes(object));
         }
         let differs = resource.sync != SyncStatus::Synced;
-        if deletes(match differs {
-            true => Desired::Changed(&options),
-            false => Desired::Same(&options),
-        }) {
+        if deletes(if differs {Desired::Changed(&options)} else {Desired::Same(&options)}) {
             return Some(Threat::Recreates(object));
         }
         if object.kind != Kind::Claim.as_str() {
@@ -136,10 +133,7 @@ fn subjects(inventory: &Inventory, to: &Destination) -> Vec<Subject> {
 let owner = meta.owners.first()?;
         Some(inventory.owner_reference(owner, meta.namespace()))
     };
-    let first = match to.has_data_volume {
-        true => Some(Kind::DataVolume.at(&to.pvc)),
-        false => present.and_then(owner_of),
-    };
+    let first = if to.has_data_volume {Some(Kind::DataVolume.at(&to.pvc))} else {present.and_then(owner_of)};
     let owners = std::iter::successors(first, |child| owner_of(inventory.object(child)?.meta()));
     let namespace = ObjectRef::new(Kind::Namespace.as_str(), "", &to.pvc.namespace);
     for object in owners.take(MAX_DEPTH).chain([namespace]) {

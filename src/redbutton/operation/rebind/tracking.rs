@@ -36,10 +36,7 @@ let name = app.meta.name();
                 home => home,
             };
             tracking.homes.insert(home.into());
-            tracking.apps.insert(match home == namespace {
-                true => name.to_string(),
-                false => format!("{namespace}_{name}"),
-            });
+            tracking.apps.insert(if home == namespace {name.to_string()} else {format!("{namespace}_{name}")});
         }
         tracking
     }

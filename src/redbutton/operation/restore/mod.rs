@@ -281,13 +281,10 @@ let reference = Kind::Claim.at(pvc);
         kept.map(|pv| {
             let name = pv.meta.name();
 let history = describe_release(pv, Some(self.inputs.now));
-            let (level, advice) = match is_displaced(pv) {
-                true => (ImpactLevel::Plain, "stays as it is"),
-                false => (
+            let (level, advice) = if is_displaced(pv) {(ImpactLevel::Plain, "stays as it is")} else {(
                     ImpactLevel::Caution,
                     "may have newer data: rebind it instead, unless that data is damaged",
-                ),
-            };
+                )};
             ImpactLine::new(
                 level,
                 format!("PV {name} was kept from PVC {pvc} ({history}) and {advice}"),

@@ -189,12 +189,9 @@ impl Cancel {
         let is_open = migration.is_some_and(|migration| !migration.has_ended());
         let title = Kind::Vmi.at(&self.guest).short();
         let Some(found) = session.get(&path(Kind::Vmi, &self.guest)).await? else {
-            return Ok(match is_open {
-                true => Progress::Running("is being deleted".into()),
-                false => {
+            return Ok(if is_open {Progress::Running("is being deleted".into())} else {
                     Progress::Done(with_state("has ended", &format!("{title} does not exist")))
-                }
-            });
+                });
         };
         let vmi = decode_vmi(&found);
         let now = |event: &str| with_state(event, &format!("{title} {}", vmi_state(&found)));

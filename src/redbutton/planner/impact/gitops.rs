@@ -70,13 +70,10 @@ if cx.inventory.apps_managing(kind, meta).is_empty() {
         Drift::None
     };
     if plan.operation.deletes_target() {
-        plan.undo = Some(match self_heals(app) {
-            true => "wait for Argo CD, which takes up to 3 minutes".into(),
-            false => format!(
+        plan.undo = Some(if self_heals(app) {"wait for Argo CD, which takes up to 3 minutes".into()} else {format!(
                 "sync Argo CD app {}, which creates it again",
                 app.meta.name()
-            ),
-        });
+            )});
     }
     if is_drift && self_heals(app) {
         plan.details

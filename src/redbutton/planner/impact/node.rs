@@ -47,10 +47,7 @@ pub(in crate::redbutton) fn of_free_capacity(
     };
     let is_target = |node: &NodeCapacity| cx.targets.iter().any(|key| key.name == node.node);
     let before = free(&|node| !node.cordoned);
-    let after = free(&|node| match is_target(node) {
-        true => uncordons,
-        false => !node.cordoned,
-    });
+    let after = free(&|node| if is_target(node) {uncordons} else {!node.cordoned});
     let drained = cx.targets.iter().filter(|_| drains);
     let moved: (Quantity, Quantity) = drained
         .flat_map(|key| running_on(cx, &key.name))

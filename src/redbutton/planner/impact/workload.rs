@@ -186,20 +186,17 @@ let memory = workload.template.request("memory").times(i64::from(more));
 /// Adds the impact of suspending or resuming a CronJob.
 pub(in crate::redbutton) fn of_suspension(plan: &mut OperationPlan, job: &CronJob, suspends: bool) {
     let schedule = &job.schedule;
-    let (weight, text, common) = match suspends {
-        true => (
+    let (weight, text, common) = if suspends {(
             ImpactLevel::Caution,
             format!("it does not run on its schedule ({schedule}) until it is resumed"),
             "do not run on their schedules until they are resumed",
-        ),
-        false => (
+        )} else {(
             ImpactLevel::Plain,
             format!(
                 "it runs on its schedule ({schedule}) again; a recently missed run may start at once"
             ),
             "run on their schedules again; recently missed runs may start at once",
-        ),
-    };
+        )};
     plan.impact
         .push(ImpactLine::new(weight, text).with_plural(common));
 

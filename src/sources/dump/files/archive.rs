@@ -56,10 +56,7 @@ struct Damaged(#[source] io::Error);
 /// Marks an error as one of a decoder, unless it is marked already.
 fn damaged(err: impl Into<io::Error>) -> io::Error {
     let err = err.into();
-    match err.get_ref().is_some_and(|inner| inner.is::<Damaged>()) {
-        true => err,
-        false => io::Error::other(Damaged(err)),
-    }
+    if err.get_ref().is_some_and(|inner| inner.is::<Damaged>()) {err} else {io::Error::other(Damaged(err))}
 }
 
 /// A decoder whose errors say that the archive is damaged.
@@ -161,13 +158,10 @@ let layers = layers + 1;
                 continue;
             }
             let size = Some(entry.size());
-            let read = match kind.is_gnu_sparse() {
-                true => {
+            let read = if kind.is_gnu_sparse() {
                     let meter = self.meter;
                     self.stream(&file, &mut meter.unpacked(&mut entry), size, layers)
-                }
-                false => self.stream(&file, &mut entry, size, layers),
-            };
+                } else {self.stream(&file, &mut entry, size, layers)};
             match read {
                 Err(err) if self.meter.has_refused() => return Err(err),
                 read => failed = read.err().map(|err| (file, err)),

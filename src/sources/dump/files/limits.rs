@@ -114,10 +114,7 @@ impl<'a> Meter<'a> {
 
     pub(super) fn count_file(&self) -> io::Result<()> {
         self.progress.files.fetch_add(1, Relaxed);
-        match self.is_full() {
-            true => self.refuse(Limit::Files),
-            false => Ok(()),
-        }
+        if self.is_full() {self.refuse(Limit::Files)} else {Ok(())}
     }
 
     pub(super) fn count_bytes(&self, bytes: u64) {
@@ -125,10 +122,7 @@ impl<'a> Meter<'a> {
     }
 
     pub(super) fn check_layers(&self, layers: usize) -> io::Result<()> {
-        match layers > MAX_LAYERS {
-            true => self.refuse(Limit::Layers),
-            false => Ok(()),
-        }
+        if layers > MAX_LAYERS {self.refuse(Limit::Layers)} else {Ok(())}
     }
 
     /// Refuses a size that an archive announces, before any time is spent on unpacking it.

@@ -69,10 +69,7 @@ impl DumpError {
         let is_dump = |file: &str| shown(path).file_name().is_some_and(|name| name == file);
         let mut reasons = vec!["contains no Kubernetes objects".to_owned()];
         for Skipped { file, why } in skipped.iter().take(LISTED) {
-            reasons.push(match is_dump(file) {
-                true => why.clone(),
-                false => format!("{file}: {why}"),
-            });
+            reasons.push(if is_dump(file) {why.clone()} else {format!("{file}: {why}")});
         }
         if skipped.len() > LISTED {
             reasons.push(format!("and {} more", skipped.len() - LISTED));
@@ -214,10 +211,7 @@ let size = file.metadata()?.len();
             meter.count_bytes(size - from);
             self.sink.log(key, &tail);
         } else if is_wanted(origin, &head, Some(size))? {
-            let body = match body::is_whole(&head) {
-                true => head,
-                false => body::of_file(&file, size, MAX_FILE_BYTES)?,
-            };
+            let body = if body::is_whole(&head) {head} else {body::of_file(&file, size, MAX_FILE_BYTES)?};
             meter.count_bytes(size);
             self.sink.file(origin.clone(), body);
         }
@@ -276,10 +270,7 @@ fn is_wanted(origin: &Origin, head: &[u8], size: Option<u64>) -> io::Result<bool
     } else if size.is_some_and(|size| size > MAX_FILE_BYTES) {
         Err(limits::too_large(size, MAX_FILE_BYTES))
     } else {
-        Err(io::Error::other(match is_text {
-            true => "not an archive; expected tar, zip, gzip, xz or zstd",
-            false => "binary data; expected text or a tar, zip, gzip, xz or zstd archive",
-        }))
+        Err(io::Error::other(if is_text {"not an archive; expected tar, zip, gzip, xz or zstd"} else {"binary data; expected text or a tar, zip, gzip, xz or zstd archive"}))
     }
 }
 

@@ -39,10 +39,7 @@ impl Endpoint {
 
     /// Returns the path of a watch that resumes from `version`, or else begins with a streaming list.
     pub(super) fn watch_path(&self, version: Option<&str>, duration: Duration) -> String {
-        let bookmarks = match self.has_bookmarks {
-            true => "&allowWatchBookmarks=true",
-            false => "",
-        };
+        let bookmarks = if self.has_bookmarks {"&allowWatchBookmarks=true"} else {""};
         let from = match version {
             Some(version) => format!("resourceVersion={}", url_encode(version)),
             None => "sendInitialEvents=true&resourceVersionMatch=NotOlderThan".to_owned(),

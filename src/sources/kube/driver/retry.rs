@@ -103,10 +103,7 @@ impl RetryPolicy {
     }
 
     pub(super) const fn list(&self) -> ReadRequest {
-        match self.streams {
-            true => ReadRequest::StreamingList,
-            false => ReadRequest::List(self.list_source),
-        }
+        if self.streams {ReadRequest::StreamingList} else {ReadRequest::List(self.list_source)}
     }
 
     /// Records the end of a request.
@@ -139,10 +136,7 @@ impl RetryPolicy {
                 log.restart("the server refuses the resource version");
                 self.can_watch = false;
                 let before = self.expired_at.replace(Instant::now());
-                match before.is_none_or(|at| at.elapsed() > MIN_EXPIRY_INTERVAL) {
-                    true => Outcome::Relist,
-                    false => self.fail(err.clone()),
-                }
+                if before.is_none_or(|at| at.elapsed() > MIN_EXPIRY_INTERVAL) {Outcome::Relist} else {self.fail(err.clone())}
             }
             Err(Interruption::Failed(err)) if is_paged => self.fail(err.clone()),
             Err(Interruption::Failed(err)) => self.after_failed_watch(err.clone(), &attempt, log),

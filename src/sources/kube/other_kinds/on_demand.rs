@@ -78,10 +78,7 @@ impl KubeReader {
             .find(|known| known.name == kind)
             .cloned()
         else {
-            return match !served.is_complete() || !served.stale_groups.is_empty() {
-                true => Lookup::NotRead("the server's kinds are not all known".into()),
-                false => Lookup::Absent,
-            };
+            return if !served.is_complete() || !served.stale_groups.is_empty() {Lookup::NotRead("the server's kinds are not all known".into())} else {Lookup::Absent};
         };
         drop(served);
         let list = match requests::list_within(&self.getter, &kind, namespace, "", Limit::ON_DEMAND)
@@ -126,10 +123,7 @@ impl KubeReader {
         let Some(kind) = served.or_else(|| known.map(ApiKind::of)) else {
             return Ok(None);
         };
-        let accept = match known.is_none() && kind.holds_credentials() {
-            true => requests::accept(&kind),
-            false => JSON,
-        };
+        let accept = if known.is_none() && kind.holds_credentials() {requests::accept(&kind)} else {JSON};
         let key = &object.key;
         let Some(body) = self.body(&kind, &key.namespace, &key.name, accept).await? else {
             return Ok(None);

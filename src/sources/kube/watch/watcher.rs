@@ -100,10 +100,7 @@ impl Subscriber for BuiltinSubscriber {
     const PRIORITY: Priority = Priority::High;
 
     fn endpoint(&self) -> Endpoint {
-        let (list_accept, watch_accept) = match self.watcher.kind.resource().builtin {
-            true => (PROTOBUF, PROTOBUF_WATCH),
-            false => (JSON, JSON),
-        };
+        let (list_accept, watch_accept) = if self.watcher.kind.resource().builtin {(PROTOBUF, PROTOBUF_WATCH)} else {(JSON, JSON)};
         Endpoint {
             path: self.watcher.path.clone(),
             selectors: String::new(),

@@ -253,10 +253,7 @@ impl Lines<'_> {
             None => "not readable".into(),
         };
         self.field("addresses", addresses);
-        let lock = match state.has_stale_lock(guest) {
-            true => format!("{}, which no running task owns", guest.lock),
-            false => guest.lock.to_string(),
-        };
+        let lock = if state.has_stale_lock(guest) {format!("{}, which no running task owns", guest.lock)} else {guest.lock.to_string()};
         self.field_at("lock", lock, Level::Warning);
         if let Some(start) = state.failed_start(guest) {
             let ago = age(start.ended, self.now);

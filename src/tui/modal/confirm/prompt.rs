@@ -74,10 +74,7 @@ let needs = dialog.change.needs();
 /// Asks for the reason. This is where a new user first meets the glass.
 fn reason(app: &App, dialog: &ConfirmDialog, room: usize) -> Vec<Line<'static>> {
     let theme = &app.theme;
-    let next = match dialog.change.needs().confirmation {
-        true => "You confirm this one next",
-        false => "This one then runs",
-    };
+    let next = if dialog.change.needs().confirmation {"You confirm this one next"} else {"This one then runs"};
     let effect = format!(
         "A reason unlocks such changes for {}. {next}.",
         counted(app.glass_minutes, "minute")

@@ -154,10 +154,7 @@ impl SearchTexts {
                     |at: &usize| columns[*at].is_searched() && columns[*at].names == names;
                 let wanted = (0..columns.len()).filter(is_wanted);
                 for cell in wanted.filter_map(|at| cells.cell(row, at)) {
-                    match cell.text.is_ascii() {
-                        true => buffer.push_str(&cell.text),
-                        false => buffer.push_str(&cell.text.to_lowercase()),
-                    }
+                    if cell.text.is_ascii() {buffer.push_str(&cell.text)} else {buffer.push_str(&cell.text.to_lowercase())}
                     buffer.push(SEPARATOR);
                 }
                 buffer.len()

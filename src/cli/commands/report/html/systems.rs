@@ -65,10 +65,7 @@ fn grid(
     let names = table
         .columns
         .iter()
-        .map(|(name, is_number)| match is_number {
-            true => format!(">{name}"),
-            false => (*name).to_owned(),
-        });
+        .map(|(name, is_number)| if is_number {format!(">{name}")} else {(*name).to_owned()});
     let names: Vec<String> = names.collect();
     let names = once("")
         .chain(names.iter().map(String::as_str))

@@ -118,13 +118,10 @@ let provider = describe(provider);
         "status.resources",
         format!("{provider}: OutOfSync"),
     );
-    let (values, level) = match used.is_optional {
-        true => (None, confidence::STRONG),
-        false => (
+    let (values, level) = if used.is_optional {(None, confidence::STRONG)} else {(
             Comparison::against(Some(&reference), &unapplied),
             confidence::CERTAIN,
-        ),
-    };
+        )};
     let evidence = vec![sync::message(&object, op).evidence(), reference, unapplied];
     let facts = [
         ("user", &*user),

@@ -41,8 +41,5 @@ pub(super) fn setting(vm: &Vm) -> String {
 
 /// KubeVirt fills in both fields of a VMI, so they differ only if both were declared.
 fn setting_of_vmi(vmi: &Vmi) -> &'static str {
-    match vmi.requested_memory == vmi.spec.memory {
-        true => "the memory in spec.domain",
-        false => "spec.domain.resources.requests.memory",
-    }
+    if vmi.requested_memory == vmi.spec.memory {"the memory in spec.domain"} else {"spec.domain.resources.requests.memory"}
 }

@@ -148,8 +148,5 @@ fn selector(spec: &VmSpec) -> String {
     let labels: Vec<String> = labels
         .map(|(key, value)| format!("{key}={value}"))
         .collect();
-    match labels.is_empty() {
-        true => "no nodeSelector".into(),
-        false => labels.join(", "),
-    }
+    if labels.is_empty() {"no nodeSelector".into()} else {labels.join(", ")}
 }

@@ -66,10 +66,7 @@ let containers = &pod.spec.containers;
         format!("{} listens on port {actual}, not {number}", container.name),
         "",
     );
-    let confidence = match was_refused {
-        true => confidence::CERTAIN,
-        false => confidence::SUPPORTED,
-    };
+    let confidence = if was_refused {confidence::CERTAIN} else {confidence::SUPPORTED};
     let facts = [
         ("port", &*port.port.to_string()),
         ("wanted", &*target),

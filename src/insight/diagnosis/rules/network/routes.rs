@@ -151,10 +151,7 @@ pub(crate) fn ingress(cx: &mut Context<'_>, ingress: &Ingress) -> bool {
     let object = Kind::Ingress.at(&ingress.meta.key);
     let backends = targets(cx, &object, &of_ingress(ingress));
     if ingress_to_route::is_converted(cx, ingress) {
-        let grace = match ingress_to_route::is_rejected(cx, ingress) {
-            true => SECRET_GRACE,
-            false => ADDRESS_GRACE,
-        };
+        let grace = if ingress_to_route::is_rejected(cx, ingress) {SECRET_GRACE} else {ADDRESS_GRACE};
         let is_late = ingress
             .meta
             .created

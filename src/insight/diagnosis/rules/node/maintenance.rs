@@ -32,10 +32,7 @@ const DRAINERS: [&str; 2] = ["machine-config-controller", "kured"];
 /// Checks cordon, update, drain and virt-handler. Returns whether one of them is a fault.
 pub(crate) fn examine(cx: &mut Context<'_>, node: &Node) -> bool {
     let stuck = node.unschedulable && (drain(cx, node) || evacuations(cx, node));
-    let fault = match node_update::is_updating(node) || node_update::has_failed(node) {
-        true => stuck || update::examine(cx, node),
-        false => cordon(cx, node) | stuck,
-    };
+    let fault = if node_update::is_updating(node) || node_update::has_failed(node) {stuck || update::examine(cx, node)} else {cordon(cx, node) | stuck};
     fault | (!node_update::is_rebooting(node, cx.case.now) && virt_handler(cx, node))
 }
 

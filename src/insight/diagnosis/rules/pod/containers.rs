@@ -50,10 +50,7 @@ let name = &status.name;
     let is_resolved = resolve::errors(cx, pod, name, &errors::of(cx, pod, status));
     probes::examine(cx, pod, status, is_matched || is_resolved);
     let was_stopped = cx.has_any_cause(&[causes::LIVENESS_PROBE_KILL, causes::STARTUP_PROBE_KILL]);
-    let fatal = match was_stopped {
-        true => None,
-        false => container_logs::fatal_error(cx, pod, status),
-    };
+    let fatal = if was_stopped {None} else {container_logs::fatal_error(cx, pod, status)};
     cx.fatal_errors.extend(fatal.as_ref().map(Signal::evidence));
     let is_explained = is_resolved
         || was_stopped
@@ -110,10 +107,7 @@ let lines = log_tail::last_lines(cx, pod, status);
     let is_probed = container.is_some_and(|own| own.liveness.is_some() || own.startup.is_some());
     let lacks_events = is_probed && cx.events("Pod", pod).is_empty();
     // Some programs log an error and exit with 0 anyway.
-    let level = match lacks_events || cx.has_root_cause(confidence::SUPPORTED) {
-        true => confidence::SUPPORTED,
-        false => confidence::STRONG,
-    };
+    let level = if lacks_events || cx.has_root_cause(confidence::SUPPORTED) {confidence::SUPPORTED} else {confidence::STRONG};
     let cause = causes::PROCESS_EXITS_CLEANLY;
 let facts = [("container", &*status.name)];
     cx.report(cause, &object, level, evidence, &facts);

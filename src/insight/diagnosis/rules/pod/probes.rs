@@ -54,13 +54,10 @@ let end = status.last_termination();
     let is_definite = mistake
         .iter()
         .any(|found| found.confidence >= confidence::CONFIRMED);
-    let has_effect = match is_readiness {
-        true => {
+    let has_effect = if is_readiness {
             matches!(status.state, ContainerState::Running(_))
                 && (end.is_none() || !cx.has_root_cause(confidence::POSSIBLE))
-        }
-        false => end.is_some(),
-    };
+        } else {end.is_some()};
     if is_readiness && status.ready || !is_definite && !has_effect {
         return;
     }

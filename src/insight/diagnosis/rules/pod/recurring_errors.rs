@@ -141,10 +141,7 @@ fn frequent_errors(
         is_platform_namespace(pod.meta.namespace()) || csi_drivers::is_driver(&pod.spec);
     let mut is_explained = if is_platform {
         match_runbooks(cx, &signals);
-        let is_unclear = |found: &Finding| match found.confirmed {
-            true => found.confidence < confidence::CONFIRMED,
-            false => found.confidence <= confidence::SUPPORTED,
-        };
+        let is_unclear = |found: &Finding| if found.confirmed {found.confidence < confidence::CONFIRMED} else {found.confidence <= confidence::SUPPORTED};
         cx.findings.remark(before, is_unclear, Remark::Superseded);
         resolve::denial(cx, &signals);
         signals

@@ -377,10 +377,7 @@ let delay = changed.duration_since(self.started).as_secs();
         Some(Outdated {
             runbook: causes::POD_OLDER_THAN_CONFIGURATION,
             // A program may have read the new content of a mounted directory by itself.
-            confidence: match used.is_frozen || known.iter().any(|found| found.object == *object) {
-                true => confidence::STRONG,
-                false => confidence::LIKELY,
-            },
+            confidence: if used.is_frozen || known.iter().any(|found| found.object == *object) {confidence::STRONG} else {confidence::LIKELY},
             evidence: vec![field(object, "data", format!("changed at {changed}"))],
             values: None,
             facts: vec![("holder", name(object)), ("delay", span(delay))],

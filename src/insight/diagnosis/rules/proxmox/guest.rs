@@ -171,10 +171,7 @@ fn lock(cx: &mut Context<'_>, guest: &Guest, state: &PveState) -> bool {
             let tasks = field(&subject, "tasks", no_owner);
             let values = Comparison::between(tasks, field(&subject, "lock", &**lock));
             // The lock keeps a stopped guest from starting, but does not freeze or crash one.
-            let level = match guest.is_down() && guest.state().is_powered_on() {
-                true => confidence::STRONG,
-                false => confidence::CERTAIN,
-            };
+            let level = if guest.is_down() && guest.state().is_powered_on() {confidence::STRONG} else {confidence::CERTAIN};
             let cause = causes::GUEST_LOCKED;
             report(cx, values, cause, guest, level, Vec::new(), &[]);
             return true;
@@ -222,10 +219,7 @@ fn is_full(
         let used = field(&guest.reference(), what, fill.describe());
         let values = Comparison::exceeds(&used, level, Level::Ok);
         // A volume on ZFS shrinks when its storage fills, which is then the deeper cause.
-        let confidence = match cx.has_cause(causes::PVE_STORAGE_FULL) {
-            true => confidence::STRONG,
-            false => confidence::CERTAIN,
-        };
+        let confidence = if cx.has_cause(causes::PVE_STORAGE_FULL) {confidence::STRONG} else {confidence::CERTAIN};
         let full = fill.percent_full();
         let facts = [("full", full.as_str())];
         report(cx, values, cause, guest, confidence, Vec::new(), &facts);

@@ -116,10 +116,7 @@ fn last_backup(cx: &mut Context<'_>, state: &PveState, node: &PveNode) -> bool {
     facts.extend(PveTask::target_without_space(reason).map(|name| ("full_storage", name)));
     let before = cx.findings.mark();
     // A fault of the host itself comes first.
-    let level = match cx.findings.is_empty() {
-        true => confidence::CERTAIN,
-        false => confidence::CONFIRMED,
-    };
+    let level = if cx.findings.is_empty() {confidence::CERTAIN} else {confidence::CONFIRMED};
     let values = Comparison::differs(task::status_evidence(failed), "OK");
     let cause = causes::PVE_BACKUP_FAILED;
 let object = reference(node);

@@ -146,10 +146,7 @@ fn full(failure: &Failure<'_>, path: &str, mounted: Option<Mounted<'_>>) -> Opti
 fn denied(failure: &Failure<'_>, path: &str, mounted: &Mounted<'_>) -> Lead {
     let lead = if mounted.is_configuration() {
         let is_run = failure.error.has(&["exec"]) || failure.signal.exit == Some(126);
-        let runbook = match is_run {
-            true => causes::SCRIPT_NOT_EXECUTABLE,
-            false => causes::FILE_MODE_TOO_STRICT,
-        };
+        let runbook = if is_run {causes::SCRIPT_NOT_EXECUTABLE} else {causes::FILE_MODE_TOO_STRICT};
         let file = failure.file_at(path).map(mounts::File::describe);
         Lead::new(runbook, confidence::STRONG).with_some("key", file)
     } else {

@@ -62,10 +62,7 @@ pub(super) fn rejected(cx: &Context<'_>, failure: &Failure<'_>) -> Option<Lead> 
     let message = line::message(&failure.signal.text);
     let lead = |confidence| Lead::new(causes::APP_CONFIG_ERROR, confidence).with("error", &message);
     if let Some((setting, _)) = line {
-        let confidence = match is_exact {
-            true => confidence::CONFIRMED,
-            false => confidence::STRONG,
-        };
+        let confidence = if is_exact {confidence::CONFIRMED} else {confidence::STRONG};
         return Some(lead(confidence).changing(Some(setting)));
     }
     if let Some(setting) = by_value(failure) {

@@ -34,10 +34,7 @@ pub(crate) fn loopback_only(
     if !is_shown || pod.spec.host_network {
         return false;
     }
-    let confidence = match was_refused {
-        true => confidence::CERTAIN,
-        false => confidence::STRONG,
-    };
+    let confidence = if was_refused {confidence::CERTAIN} else {confidence::STRONG};
     let logged = local
         .iter()
         .filter(|listener| listener.setting.is_none())

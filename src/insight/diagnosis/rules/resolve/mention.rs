@@ -51,10 +51,7 @@ let Some((line, key)) = found else {
 
 /// Names a setting, with its text unless it is a variable or code, and quotes it.
 fn quote(setting: &Setting) -> (String, Evidence) {
-    let place = match setting.variable().is_some() || setting.is_code {
-        true => setting.describe(),
-        false => format!("{} ({})", setting.describe(), setting.text()),
-    };
+    let place = if setting.variable().is_some() || setting.is_code {setting.describe()} else {format!("{} ({})", setting.describe(), setting.text())};
     (place, setting.evidence())
 }
 

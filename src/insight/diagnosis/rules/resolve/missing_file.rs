@@ -72,10 +72,7 @@ pub(super) fn resolve(cx: &Context<'_>, failure: &Failure<'_>) -> Option<Lead> {
 
 pub(super) fn names(files: &[File<'_>]) -> String {
     let paths: Vec<&str> = files.iter().map(|file| file_name(&file.path)).collect();
-    match paths.is_empty() {
-        true => "no files".into(),
-        false => join_truncated(&paths, MAX_NAMES),
-    }
+    if paths.is_empty() {"no files".into()} else {join_truncated(&paths, MAX_NAMES)}
 }
 
 /// Returns the file whose name is a near miss: a typo, or another extension.

@@ -137,10 +137,7 @@ fn not_set(cx: &Context<'_>, failure: &Failure<'_>, name: &str) -> Option<Lead> 
     let checked = format!("{} does not set {name}", failure.container.name);
     if let Some(near) = near_miss(failure, name) {
         let is_typo = similar::is_typo(name, near.variable()?);
-        let confidence = match is_typo && failure.settings.unread.is_empty() {
-            true => confidence::CERTAIN,
-            false => confidence::STRONG,
-        };
+        let confidence = if is_typo && failure.settings.unread.is_empty() {confidence::CERTAIN} else {confidence::STRONG};
         let lead =
             Lead::new(causes::VARIABLE_MISSPELT, confidence).with_some("near", near.variable());
         return Some(lead.changing(Some(near)).checked(checked));

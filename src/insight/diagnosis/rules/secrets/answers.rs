@@ -62,10 +62,7 @@ pub(super) fn explain(
     let is_unreachable = provider::is_unreachable(failure);
     let is_refused = failure.says(&REFUSED);
     // A provider may refuse the address or the credential of one store, and serve the others.
-    let peers = match is_unreachable || is_refused {
-        true => writers_of_store(cx, store),
-        false => writers_of_provider(cx, store),
-    };
+    let peers = if is_unreachable || is_refused {writers_of_store(cx, store)} else {writers_of_provider(cx, store)};
     if failure.says(&ABOUT_ITEM) && !is_unreachable && !is_refused {
         return match victims(cx, &peers, failure) {
             Some(victims) if victims.worked_before > 1 => {

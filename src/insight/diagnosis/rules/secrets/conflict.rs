@@ -67,10 +67,7 @@ fn between_writers(cx: &Context<'_>, object: &Custom) -> Option<Conflict> {
             writer.reference(),
         )
     });
-    let how = match pair.iter().any(|writer| merged_into(writer).is_some()) {
-        true => "one as its Owner and one by Merge",
-        false => "each as its owner",
-    };
+    let how = if pair.iter().any(|writer| merged_into(writer).is_some()) {"one as its Owner and one by Merge"} else {"each as its owner"};
     Some(Conflict {
         writers: pair.map(Custom::reference),
         secret: secret.key.name.to_string(),

@@ -187,8 +187,5 @@ pub(super) fn take_over_rejections(
     let holder = format!("{} {}", place.kind, place.key);
     cx.findings
         .remark(since, is_rejection, Remark::Fact("holder", holder));
-    relocate(cx, since, |found| match is_rejection(found) {
-        true => Some(place.clone()),
-        false => None,
-    });
+    relocate(cx, since, |found| if is_rejection(found) {Some(place.clone())} else {None});
 }

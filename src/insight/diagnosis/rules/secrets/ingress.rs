@@ -36,10 +36,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, ingress: &Arc<Ingress>) -> bool {
     for (hosts, name) in ingress.tls.iter().filter(|(_, name)| !name.is_empty()) {
         let secret = Key::new(ingress.meta.namespace(), name);
         let writers = cx.graph().writers_of(&secret);
-        is_broken |= match writers.is_empty() {
-            true => without_writer(cx, ingress, hosts, &secret),
-            false => users::follow_broken(cx, &writers, &reference_to(ingress, &secret)),
-        };
+        is_broken |= if writers.is_empty() {without_writer(cx, ingress, hosts, &secret)} else {users::follow_broken(cx, &writers, &reference_to(ingress, &secret))};
     }
     is_broken
 }

@@ -68,10 +68,7 @@ fn examine_alone(cx: &mut Context<'_>, part: &Custom) -> Option<bool> {
     for challenge in parts(cx, part) {
         read(cx, &challenge);
     }
-    match cx.findings.has_since(before) {
-        true => Some(true),
-        false => None,
-    }
+    if cx.findings.has_since(before) {Some(true)} else {None}
 }
 
 /// Whether a part of the current issuance reports an error.

@@ -154,10 +154,7 @@ fn key_is_lost(cx: &mut Context<'_>, object: &Custom, status: Evidence) -> bool 
             format!("running since {started}"),
         )
     });
-    let values = match is_certain {
-        true => start.and_then(|start| Comparison::between(status.clone(), start)),
-        false => None,
-    };
+    let values = if is_certain {start.and_then(|start| Comparison::between(status.clone(), start))} else {None};
     let deployment = cx.inventory().workload_of(&pod.reference());
     let cause = causes::SEALING_KEY_REPLACED;
     cx.confirm(

@@ -152,10 +152,7 @@ fn is_missing(
         return false;
     }
     cx.fail(format!("{} does not exist", label(wanted)), &named.field);
-    let stated = match named.has_kind {
-        true => label(wanted),
-        false => format!("name: {}, without a kind", wanted.key.name),
-    };
+    let stated = if named.has_kind {label(wanted)} else {format!("name: {}, without a kind", wanted.key.name)};
     let reference = field(&writer.object, &named.field, stated);
     let evidence = Vec::from_iter(complaint.map(|failure| failure.signal.evidence()));
     let missing = label(wanted);

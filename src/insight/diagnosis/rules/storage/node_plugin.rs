@@ -68,10 +68,7 @@ let listed = drivers(registered.unwrap_or(first));
     let object = failing
         .or(sets.first())
         .map_or_else(|| first.reference(), |set| set.reference());
-    let level = match names_topology {
-        true => confidence::CONFIRMED,
-        false => confidence::SUPPORTED,
-    };
+    let level = if names_topology {confidence::CONFIRMED} else {confidence::SUPPORTED};
     let facts = [
         ("driver", driver),
         ("node", selected.map_or("", |name| name)),

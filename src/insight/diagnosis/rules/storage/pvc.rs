@@ -301,10 +301,7 @@ pub(crate) fn before_creation(cx: &mut Context<'_>, claim: &Claim) {
     if inventory.volumes.find("", &claim.volume).is_some() {
         static_binding::examine(cx, claim, None);
     } else if cx.is_read(Kind::Volume, "") {
-        match claim.volume.is_empty() {
-            true => drop(class_of(cx, claim, &claim.reference())),
-            false => static_binding::examine(cx, claim, None),
-        }
+        if claim.volume.is_empty() {drop(class_of(cx, claim, &claim.reference()))} else {static_binding::examine(cx, claim, None)}
     }
 }
 

@@ -137,10 +137,7 @@ let bound_in = case.fact("bound_in")?;
                 .unwrap_or(&case.target.object.key.namespace);
             subject["kind"] == "ServiceAccount" && subject["name"] == bound && namespace == bound_in
         })?;
-    let (key, value) = match bound_in == home {
-        true => ("name", name),
-        false => ("namespace", home),
-    };
+    let (key, value) = if bound_in == home {("name", name)} else {("namespace", home)};
     let edit = set(nth(FieldPath::of(&["subjects"]), index).keys(&[key]), value);
     let summary = format!(
         "Set the {key} of the subject of {} to {value}",

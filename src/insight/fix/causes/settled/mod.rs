@@ -221,10 +221,7 @@ fn offer(case: &Case<'_>, changes: Vec<Remedy>) -> Result<Proposal, NoFix> {
         options.push(proposal);
     }
     let question = format!("the evidence does not settle the fix: {finding}");
-    match is_open {
-        true => Err(NoFix::Choices { question, options }),
-        false => choose(question, options),
-    }
+    if is_open {Err(NoFix::Choices { question, options })} else {choose(question, options)}
 }
 
 /// Returns the path of a list's item by its position.
@@ -236,21 +233,18 @@ fn nth(mut list: FieldPath, index: usize) -> FieldPath {
 /// Returns the keys of the ConfigMap or Secret with this name, if they were read.
 fn keys_of(case: &Case<'_>, is_secret: bool, name: &Value) -> Option<Vec<String>> {
     let key = Key::new(&case.target.object.key.namespace, name.as_str()?);
-    let keys: Vec<_> = match is_secret {
-        true => case
+    let keys: Vec<_> = if is_secret {case
             .inventory
             .secret_data(&key)
             .found()?
             .values
             .keys()
-            .collect(),
-        false => case
+            .collect()} else {case
             .inventory
             .config_data(&key)
             .found()?
             .values
             .keys()
-            .collect(),
-    };
+            .collect()};
     Some(keys.into_iter().map(ToString::to_string).collect())
 }

@@ -63,10 +63,7 @@ pub(super) fn split_command(case: &Case<'_>) -> Option<Vec<Remedy>> {
         return None;
     };
     let line = text(line);
-    let words: Vec<&str> = match line.contains(|c: char| "\"'`$&|;<>*\\\n".contains(c)) {
-        true => vec!["sh", "-c", line],
-        false => line.split_whitespace().collect(),
-    };
+    let words: Vec<&str> = if line.contains(|c: char| "\"'`$&|;<>*\\\n".contains(c)) {vec!["sh", "-c", line]} else {line.split_whitespace().collect()};
     let summary = format!(
         "Split the {key} of {} into words",
         case.target.label(container.name)

@@ -90,10 +90,7 @@ fn rename(case: &Case<'_>, kind: &str, missing: &str, fields: &[Field]) -> Vec<R
         return Vec::new();
     }
     let has_typo = names.iter().any(|name| is_typo(missing, name));
-    names.retain(|name| match has_typo {
-        true => is_typo(missing, name),
-        false => case.fact("near") == Some(name.as_str()),
-    });
+    names.retain(|name| if has_typo {is_typo(missing, name)} else {case.fact("near") == Some(name.as_str())});
     // The PVC of another workload has that workload's data.
     names.retain(|name| {
         let mut users = mounted_by(
@@ -231,14 +228,11 @@ fn references<'m>(case: &Case<'m>, fields: &[Field], name: &str) -> Vec<Referenc
         for (key, child) in value.as_object().into_iter().flatten() {
             let path = path.clone().keys(&[key]);
             let is_field = |&(mapping, field): &Field| mapping == parent && field == key;
-            match *child == name && fields.iter().any(is_field) {
-                true => found.push(Reference {
+            if *child == name && fields.iter().any(is_field) {found.push(Reference {
                     path,
                     mapping: value,
                     parent,
-                }),
-                false => open.push((path, key.as_str(), child)),
-            }
+                })} else {open.push((path, key.as_str(), child))}
         }
     }
     found

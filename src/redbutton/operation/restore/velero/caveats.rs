@@ -83,10 +83,7 @@ let restores_all = restore.swaps.is_empty();
                 "it has the data of PVC {}",
                 join_truncated(&pvcs, MAX_NAMES)
             );
-            lines.push(match restores_all {
-                true => ImpactLine::new(ImpactLevel::Plain, text),
-                false => ImpactLine::detail(text),
-            });
+            lines.push(if restores_all {ImpactLine::new(ImpactLevel::Plain, text)} else {ImpactLine::detail(text)});
         }
         let mut add = |level, text: String| lines.push(ImpactLine::new(level, text));
         if has_unrecorded_snapshots(backup) {

@@ -181,10 +181,7 @@ impl Part<'_> {
         for (volume, pod) in self.file_copies() {
             is_vacant &= self.can_write_files(volume, pod)?;
         }
-        match is_vacant {
-            true => self.missing_objects(found.is_some()),
-            false => self.swapped_in(&wanted),
-        }
+        if is_vacant {self.missing_objects(found.is_some())} else {self.swapped_in(&wanted)}
     }
 
     /// Restores what the namespace lacks, including its workloads.
@@ -324,12 +321,9 @@ let inventory = self.request.inventory();
         let all: BTreeSet<Text> = self.pvcs().cloned().chain(self.wanted_pvcs()).collect();
         let all = Vec::from_iter(all);
         let restore = self.restore_into(&into, &all, Idle::Sleeps);
-        let pods = match restore.file_copies.is_empty() {
-            true => "no application starts, and no pod is restored",
-            false => {
+        let pods = if restore.file_copies.is_empty() {"no application starts, and no pod is restored"} else {
                 "no application starts: idle pods mount the copies, so that you can look at the files"
-            }
-        };
+            };
         impact.push(ImpactLine::new(ImpactLevel::Plain, pods));
         impact.extend(self.without_volume(&all, &into));
         Ok(self.step(
@@ -399,10 +393,7 @@ let new = NewNamespace::plan(self, into, rules);
         let subject = shell_word(&subject);
 let backup = shell_word(request.copy.meta.name());
         let command = format!("redbutton volumes restore {subject} --backup {backup}");
-        match restore.swaps.is_empty() {
-            true => format!("{command} --as {}", shell_word(&restore.into)),
-            false => command,
-        }
+        if restore.swaps.is_empty() {format!("{command} --as {}", shell_word(&restore.into))} else {command}
     }
 
     fn step(&self, way: String, restore: VeleroRestore, mut impact: Vec<ImpactLine>) -> Step {

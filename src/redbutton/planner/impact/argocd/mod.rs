@@ -97,18 +97,12 @@ pub(in crate::redbutton) fn of_refresh(plan: &mut OperationPlan, app: &App) {
         .push(fact.with_plural("are compared with Git again"));
     let Some(auto) = app.auto_sync else { return };
     let text = "if Git has a new commit, auto-sync deploys it";
-    match auto.prune {
-        true => plan.add_impact(
+    if auto.prune {plan.add_impact(
             ImpactLevel::Caution,
             format!("{text}, and prunes whatever is no longer in Git"),
-        ),
-        false => plan.add_impact(ImpactLevel::Plain, text),
-    }
+        )} else {plan.add_impact(ImpactLevel::Plain, text)}
     plan.loss = Loss::Of("without a new commit, nothing is deleted");
-    let undo = match auto.prune {
-        true => "revert that commit, which brings back resources but not their data",
-        false => "revert that commit",
-    };
+    let undo = if auto.prune {"revert that commit, which brings back resources but not their data"} else {"revert that commit"};
     plan.undo = Some(undo.into());
 }
 

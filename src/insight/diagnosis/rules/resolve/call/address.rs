@@ -313,10 +313,7 @@ let services = &cx.inventory().services;
         (has_error || is_free) && (similar::is_typo(name, other) || is_longer)
     });
     if let Some(Service { meta, .. }) = alike.map(|service| &**service) {
-        return Some(match host.contains('.') {
-            true => format!("{}, in namespace {}", meta.name(), meta.namespace()),
-            false => meta.name().to_string(),
-        });
+        return Some(if host.contains('.') {format!("{}, in namespace {}", meta.name(), meta.namespace())} else {meta.name().to_string()});
     }
     if !has_error {
         return None;

@@ -95,10 +95,7 @@ fn other_name(failure: &Failure<'_>, server: &Side<'_>, is_unknown: bool) -> Opt
         .find(has_role)
         .or_else(|| own.next());
     // A server may have more users than its variables name.
-    let confidence = match is_unknown {
-        true => confidence::CONFIRMED,
-        false => confidence::STRONG,
-    };
+    let confidence = if is_unknown {confidence::CONFIRMED} else {confidence::STRONG};
     let variable = own.filter(|own| own.text() == used);
     let correction = variable.and_then(|own| own.corrected(used, expected));
     let is_open = !similar::is_typo(used, expected);
@@ -140,10 +137,7 @@ return (theirs.is_some() || own.is_some()).then_some(lead);
     }
     let own = own?;
     let is_same_key = own.holder().is_some() && own.holder() == theirs.and_then(Setting::holder);
-    let are_equal = theirs.and_then(|theirs| match is_same_key {
-        true => Some(true),
-        false => client.value(cx, own)?.equals(&server.value(cx, theirs)?),
-    });
+    let are_equal = theirs.and_then(|theirs| if is_same_key {Some(true)} else {client.value(cx, own)?.equals(&server.value(cx, theirs)?)});
     let has_newline =
         matches!(client.value(cx, own), Some(Value::Secret(value)) if value.ends_with_newline);
     let lead = match are_equal {

@@ -101,10 +101,7 @@ let own = client.reference();
     // A pod that is not ready gets no traffic, unless a headless Service names it. One that is
     // ready between its restarts does.
     let may_be_called = ready == 0 || service.cluster_ip == "None" && call.tie == Tie::Named;
-    let suspects = backends.iter().filter(|pod| match pod.is_ready() {
-        true => stage(cx, pod) == Stage::Running,
-        false => may_be_called,
-    });
+    let suspects = backends.iter().filter(|pod| if pod.is_ready() {stage(cx, pod) == Stage::Running} else {may_be_called});
     let mut objects = Vec::new();
     for backend in suspects.take(MAX_PODS).collect::<Vec<_>>() {
         objects.push(backend.reference());
@@ -127,10 +124,7 @@ for owner in owners {
     let is_explained = explain(cx, call, &objects, before);
     if ready == 0 {
         let values = Comparison::between(line, field(&object, "endpoints", state));
-        let confidence = match is_explained {
-            true => confidence::GUESS,
-            false => call.confidence().min(confidence::CONFIRMED),
-        };
+        let confidence = if is_explained {confidence::GUESS} else {call.confidence().min(confidence::CONFIRMED)};
         let cause = causes::DEPENDENCY_REFUSED;
 let facts = [("service", &*key.name)];
         cx.confirm(values, cause, &object, confidence, Vec::new(), &facts);
@@ -266,10 +260,7 @@ let before = cx.findings.mark();
             drop(failures);
             let has_answered = call.status.is_some() || matches!(call.fault, Fault::Limit(_));
             if is_failing || has_answered && server.is_some() {
-                cx.descend(&object, |cx| match is_failing {
-                    true => _ = recurring_errors::examine(cx, &pod),
-                    false => last_errors(cx, call, &pod),
-                });
+                cx.descend(&object, |cx| if is_failing {_ = recurring_errors::examine(cx, &pod)} else {last_errors(cx, call, &pod)});
                 if explain(cx, call, &[object], before) {
                     return true;
                 }
