@@ -181,8 +181,11 @@ pub(crate) fn wrap(text: &str, cells: usize) -> Vec<String> {
 /// as much as fits and ends with `…`.
 pub(crate) fn wrap_within(text: &str, cells: usize, max_lines: usize) -> Vec<String> {
     let ranges = breaks(text, cells);
-    let last = if ranges.len() > max_lines { max_lines
-        .checked_sub(1) } else { None };
+    let last = if ranges.len() > max_lines {
+        max_lines.checked_sub(1)
+    } else {
+        None
+    };
     let line = |(nth, range): (usize, Range<usize>)| {
         if Some(nth) == last {
             fit(&text[range.start..], cells.max(8))
@@ -221,8 +224,8 @@ pub(crate) fn breaks(text: &str, cells: usize) -> Vec<Range<usize>> {
     let cells = cells.max(8);
     let mut lines = Vec::new();
     let mut from = 0;
-let mut to = 0;
-let mut used = 0;
+    let mut to = 0;
+    let mut used = 0;
     for word in text.split_inclusive(' ') {
         let wide = width(word.trim_end());
         if used > 0 && used + wide > cells {
@@ -269,7 +272,7 @@ pub(crate) fn row(text: &str, cells: usize) -> &str {
 /// Returns the number of rows that a wrapped text takes.
 pub(crate) fn rows(text: &str, cells: usize) -> usize {
     let mut rest = text;
-let mut rows = 0;
+    let mut rows = 0;
     while !rest.is_empty() {
         rest = &rest[row(rest, cells).len()..];
         rows += 1;

@@ -23,7 +23,7 @@ const STEP: Duration = Duration::from_millis(100);
 
 pub fn measure(table: &mut ResultTable) {
     let runtime = Runtime::new().unwrap();
-let folder = tempfile::tempdir().unwrap();
+    let folder = tempfile::tempdir().unwrap();
     let listener = runtime.block_on(TcpListener::bind("127.0.0.1:0")).unwrap();
     let kubeconfig = json!({
         "current-context": "c",

@@ -144,7 +144,7 @@ impl Console {
     /// Returns the CPU use over a period, in percent of one core.
     pub fn load(&mut self, how_long: Duration) -> f64 {
         let before = self.cpu_time();
-let began = Instant::now();
+        let began = Instant::now();
         self.watch(how_long);
         100.0 * (self.cpu_time() - before).div_duration_f64(began.elapsed())
     }

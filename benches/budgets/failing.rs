@@ -84,7 +84,7 @@ fn access_log(bytes: usize) -> String {
     while log.len() < bytes {
         let status = if request % 10 == 0 { 502 } else { 200 };
         let client = request % 250;
-let second = request % 60;
+        let second = request % 60;
         writeln!(log, "10.128.0.{client} - - [01/Mar/2026:10:00:{second:02} +0000] \"GET /orders/{request} HTTP/1.1\" {status} 1615 \"-\" \"curl/8.5.0\"").unwrap();
         request += 1;
     }

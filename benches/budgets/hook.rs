@@ -55,7 +55,7 @@ pub fn cpu_time(dir: &Path, line: &str) -> Duration {
 
 fn write_app(dir: &Path, name: &str, image: &str) {
     let metadata = json!({"name": name, "namespace": "default"});
-let labels = json!({"app": name});
+    let labels = json!({"app": name});
     let template = json!({"metadata": {"labels": labels}, "spec": {"containers": [{"name": "app", "image": image}]}});
     let source = json!({"repoURL": dir.join(".git/remote"), "path": name});
     let files: [(String, Value); 4] = [

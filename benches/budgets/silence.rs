@@ -22,7 +22,7 @@ fn kubectl(line: &str) -> Command {
 
 pub fn measure(table: &mut ResultTable) {
     let runtime = Runtime::new().unwrap();
-let folder = tempfile::tempdir().unwrap();
+    let folder = tempfile::tempdir().unwrap();
     let relayed = folder.path().join("kubeconfig");
     let relay = runtime.block_on(Relay::for_kubeconfig(real::kubeconfig().as_ref(), &relayed));
     let mut console = Console::open(folder.path());

@@ -106,7 +106,7 @@ fn print_sections(sections: Vec<Section>) {
                 .map_or_else(String::new, |symbol| format!("{symbol} "));
             // masked whole, because a secret may span two rows
             let text = redacted(clean(&statement.text));
-let inset = width(&symbol);
+            let inset = width(&symbol);
             let rows = match columns {
                 // a command stays on one line, so that it can be copied
                 Some((columns, _)) if topic != Topic::Command => wrap(
@@ -161,7 +161,8 @@ pub(super) async fn ask_and_plan_again<W: WorkKind>(
         _ => None,
     };
     let shown = Time::now();
-    if let Reply::Keep = reply(&change, is_flagged, keepable.is_some())? && let Some((snapshot, pvcs)) = keepable
+    if let Reply::Keep = reply(&change, is_flagged, keepable.is_some())?
+        && let Some((snapshot, pvcs)) = keepable
     {
         Box::pin(keep(ctx, &pvcs))
             .await
@@ -172,7 +173,9 @@ pub(super) async fn ask_and_plan_again<W: WorkKind>(
         return Ok(Reviewed::Superseded(work));
     }
     // without a question, the snapshot has only just been read
-    if change.needs().confirmation && let Some(snapshot) = snapshot {
+    if change.needs().confirmation
+        && let Some(snapshot) = snapshot
+    {
         let ServerPlanner { reader, inputs, .. } = ServerPlanner::of(ctx, snapshot, rules);
         let current = replan::plan_again(ctx, reader, inputs, &change.work().to_work()).await?;
         if let Some(current) = change.superseded_by(current) {
@@ -214,7 +217,7 @@ pub(super) fn reply<W>(
     offers_keeping: bool,
 ) -> Result<Reply, ConfirmError> {
     let needs = change.needs();
-let shown = Time::now();
+    let shown = Time::now();
     let has_text = !needs.typed.is_empty();
     if needs.confirmation && (has_text || !is_flagged) {
         if !at_terminal() {
@@ -253,12 +256,10 @@ pub(super) fn authorize<W>(
         shown,
         now: Time::now(),
     };
-    change
-        .confirm(answer)
-        .map_err(|refused| {
+    change.confirm(answer).map_err(|refused| {
         let (_, err) = *refused;
         ConfirmError::Gate(err)
-        })
+    })
 }
 
 fn prompt<W>(change: &Change<W>, offers_keeping: bool) -> Result<Reply, ConfirmError> {
@@ -281,7 +282,7 @@ fn prompt<W>(change: &Change<W>, offers_keeping: bool) -> Result<Reply, ConfirmE
     }
     loop {
         let mut answer = String::new();
-let shown = clean(required);
+        let shown = clean(required);
         eprint!("Proceed? Type {shown} to run it, anything else to cancel: ");
         io::stderr().flush()?;
         io::stdin().lock().read_line(&mut answer)?;

@@ -38,8 +38,11 @@ pub(super) fn resolve(ctx: &Ctx, snapshot: &Snapshot) -> Result<Option<String>, 
     if is_known {
         return Ok(Some(namespace));
     }
-    let unread = if inventory.is_dump() { None } else { snapshot
-        .unread(&[Kind::Namespace]) };
+    let unread = if inventory.is_dump() {
+        None
+    } else {
+        snapshot.unread(&[Kind::Namespace])
+    };
     let reason = match (unread, snapshot.unread(&[Kind::Pod])) {
         (Some(reason), _) => format!("cannot tell whether namespace {namespace} exists: {reason}"),
         (None, Some(reason)) => format!("no namespace named {namespace} was found: {reason}"),

@@ -18,19 +18,18 @@ pub(super) fn install(
 ) -> Result<PathBuf, HookError> {
     let globals = &ctx.globals;
     if !globals.demo {
-for (flag, path) in [
-        ("--config", &globals.config),
-        ("--kubeconfig", &globals.kubeconfig),
-        ("--dump", &globals.dump),
-    ]
-    {
-        options.extend(
-            path.iter()
-                .flat_map(absolute)
-                .map(|path| format!("{flag}={}", path.display())),
-        );
+        for (flag, path) in [
+            ("--config", &globals.config),
+            ("--kubeconfig", &globals.kubeconfig),
+            ("--dump", &globals.dump),
+        ] {
+            options.extend(
+                path.iter()
+                    .flat_map(absolute)
+                    .map(|path| format!("{flag}={}", path.display())),
+            );
+        }
     }
-}
     for (flag, value) in [
         ("--context", &globals.context),
         ("--profile", &globals.profile),

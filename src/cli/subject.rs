@@ -112,7 +112,7 @@ pub(super) async fn resolve(
         return Err(unknown_kind(ctx, snapshot, &typed.kind));
     };
     let mut found = Vec::new();
-let mut unread = None;
+    let mut unread = None;
     for subject in spellings(typed, &kinds) {
         found = candidates(&snapshot.inventory, &subject, namespace);
         if found.is_empty() {
@@ -158,7 +158,7 @@ let mut unread = None;
             .unwrap_or_default();
         let hint = elsewhere.map(|object| format!("; there is {}", clean(&object.short())));
         let name = &typed.name;
-let hint = hint.unwrap_or_default();
+        let hint = hint.unwrap_or_default();
         let mut reasons = vec![match unread {
             Some(reason) => format!(
                 "cannot tell whether {likeliest} {name} exists{place}: {}{hint}",
@@ -289,8 +289,11 @@ async fn fetch(
         || inventory.is_listed(&subject.kind)
         || Kind::parse(&subject.kind)
             .is_some_and(|kind| *inventory.freshness(kind) == Freshness::NotInstalled);
-    let reader = if !is_settled && snapshot.unread(&[]).is_none() { snapshot
-        .reader() } else { None };
+    let reader = if !is_settled && snapshot.unread(&[]).is_none() {
+        snapshot.reader()
+    } else {
+        None
+    };
     let Some(reader) = reader else {
         return incomplete.map_or(Ok(()), Err);
     };
@@ -313,7 +316,10 @@ async fn fetch(
         snapshot.inventory.put(object);
     }
     // a 404 of the cluster says nothing about the applications of an Argo CD
-match incomplete { Some(reason) if kind.name == Kind::App.as_str() => Err(reason), _ => Ok(()), }
+    match incomplete {
+        Some(reason) if kind.name == Kind::App.as_str() => Err(reason),
+        _ => Ok(()),
+    }
 }
 
 /// Requests the objects with a name, in one namespace or in all.
@@ -381,7 +387,7 @@ fn candidates(inventory: &Inventory, subject: &Subject, namespace: Option<&str>)
 
 fn is_known(inventory: &Inventory, object: &ObjectRef) -> bool {
     let namespace = &object.key.namespace;
-let name = &object.key.name;
+    let name = &object.key.name;
     inventory.object(object).is_some()
         || inventory.has_of_proxmox(object)
         || inventory.message_subject(object).is_some()

@@ -62,7 +62,7 @@ pub(super) async fn perform(
 ) -> Result<Outcome, NotAttempted> {
     let (connection, change) = try_out(ctx, snapshot, rules, plan).await?;
     let planner = ServerPlanner::of(ctx, snapshot, rules);
-let executor = executor(ctx, &user());
+    let executor = executor(ctx, &user());
     let writer = connection.writer();
     let executed = writer
         .execute(authorize(change)?, &executor, &planner, &|_| {})

@@ -128,7 +128,7 @@ impl ConfigEditor {
             return;
         };
         let url = without_credentials(url.trim());
-let file = self.path.clone();
+        let file = self.path.clone();
         for entry in self.entries("repository") {
             let text = |key: &str| entry.get(key).and_then(Item::as_str).unwrap_or_default();
             let listed = RepositoryConfig {

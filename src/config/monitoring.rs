@@ -74,7 +74,10 @@ impl MonitoringConfig {
         }
         // any cluster can define the Route, and any context has a token
         let crosses_clusters = self.cluster_token == self.url.is_some();
-        if crosses_clusters && self.contexts.is_empty() && let Some((key, _)) = first {
+        if crosses_clusters
+            && self.contexts.is_empty()
+            && let Some((key, _)) = first
+        {
             let why = "expected `contexts` too, so that credentials for one cluster are not sent to another";
             return invalid(key, why);
         }
@@ -91,7 +94,7 @@ mod tests {
     #[test]
     fn contradictions_and_unsafe_settings_are_refused_at_their_line() {
         let url = "url = 'https://p.example'";
-let token = "token = { env = 'T' }";
+        let token = "token = { env = 'T' }";
         for (first, second, expected) in [
             (url, "username = 'me'", "needs `password`"),
             (url, "password = { env = 'P' }", "needs `username`"),

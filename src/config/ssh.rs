@@ -71,7 +71,10 @@ impl SshConfig {
                 return Err(section.at(key).invalid(why));
             }
         }
-        let starts_with_option = self.options.first().is_none_or(|option| option.starts_with('-'));
+        let starts_with_option = self
+            .options
+            .first()
+            .is_none_or(|option| option.starts_with('-'));
         let is_unusable = |option: &String| option == "--" || option.contains(char::is_control);
         if !starts_with_option || self.options.iter().any(is_unusable) {
             let why = "expected options of ssh and their values, such as [\"-p\", \"2222\"]";

@@ -6,7 +6,7 @@ impl Config {
     /// Returns the first invalid value as an error.
     pub(super) fn validate(&self) -> Result<(), Invalid> {
         let glass = Field::top("glass");
-let minutes = self.glass.minutes;
+        let minutes = self.glass.minutes;
         if !(1..=240).contains(&minutes) {
             let why = format!("{minutes} is out of range: expected 1 to 240 minutes");
             return Err(glass.at("minutes").invalid(why));

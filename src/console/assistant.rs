@@ -54,7 +54,7 @@ impl Questions {
         subject: ObjectRef,
     ) -> impl Future<Output = ()> + use<> {
         let signals = Arc::<Signals>::default();
-let (keep, closed) = oneshot::channel();
+        let (keep, closed) = oneshot::channel();
         self.0.retain(|_, (_, keep)| !keep.is_closed());
         self.0.insert(worker.id, (signals.clone(), keep));
         async move {

@@ -71,7 +71,7 @@ impl FixWorker {
         judgement: Box<Judgement>,
     ) {
         let reader = self.reader.clone();
-let now = self.ctx.now();
+        let now = self.ctx.now();
         let found = assess_push(&self.ctx, reader, &inventory, &judgement, now).await;
         self.reply(Event::PushPlanned(id, found)).await;
     }
@@ -278,7 +278,7 @@ let now = self.ctx.now();
     /// Lets the user edit a copy of the patched file. The checkout stays as it is.
     async fn edit(&self, fix: PreparedFix) -> Result<PreparedFix, JobError> {
         let file = fix.patch.location.file.clone();
-let line = fix.patch.location.line;
+        let line = fix.patch.location.line;
         let mut changes = fix.patch.files.iter();
         let Some(change) = changes.find(|change| change.file == file) else {
             return Ok(fix);

@@ -138,7 +138,7 @@ impl InteractiveWorker {
             Err(err) => return Some(Err(err)),
         };
         let context = cleared.context();
-let line = Masked::command(cleared.line()).into_string();
+        let line = Masked::command(cleared.line()).into_string();
         let (done, result) = oneshot::channel();
         let handover = Handover {
             command,

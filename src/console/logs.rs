@@ -100,7 +100,11 @@ async fn forward(
                     tokio::task::yield_now().await;
                 }
                 let first_line = || Some(Instant::now() + BATCH_DELAY);
-                due = if lines.ready.is_empty() { None } else { due.or_else(first_line) };
+                due = if lines.ready.is_empty() {
+                    None
+                } else {
+                    due.or_else(first_line)
+                };
                 continue;
             }
             Ok(Some(Err(err))) => Some(err),

@@ -94,7 +94,7 @@ impl OperationWorker {
             .await
             .map_err(|err| format!("nothing was done: {err}"))?;
         let id = self.id;
-let ui = self.ui.clone();
+        let ui = self.ui.clone();
         let on_progress = move |message: String| ui.send_progress(Event::Progress(id, message));
         let executor = executor(&self.ctx, who);
         let writer = connection.writer();

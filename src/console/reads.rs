@@ -60,8 +60,8 @@ fn capacity_report(ctx: &Ctx, snapshot: &Snapshot) -> Result<Arc<CapacityReport>
     let forecasts = Forecasts::of(inventory, &ctx.profile, None, snapshot.now);
     let text = output::capacity::overview(&overview, &forecasts, false);
     let sentences = forecasts.sentences().into_iter();
-    let sentences =
-        sentences.map(|(level, text, about)| (level, text, about.map(|about| about.object(inventory))));
+    let sentences = sentences
+        .map(|(level, text, about)| (level, text, about.map(|about| about.object(inventory))));
     Ok(Arc::new(CapacityReport::new(
         &overview,
         &ctx.profile,
@@ -107,7 +107,7 @@ pub(super) async fn task_log(ctx: Ctx, id: u64, task: ObjectRef, ui: EventSender
         proxmox::task_log(&settings, ctx.timeout(), &task.key.name, |part| {
             lines.push(part.as_bytes());
             let ui = ui.clone();
-let part = std::mem::take(&mut lines.ready);
+            let part = std::mem::take(&mut lines.ready);
             async move { ui.send(Event::LogPart(id, part)).await.is_ok() }
         })
         .await

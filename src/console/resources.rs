@@ -16,7 +16,9 @@ pub(super) fn serve(
     request: ResourceRequest,
     ui: EventSender,
 ) -> impl Future<Output = ()> {
-    if let Some(reader) = &reader && let ResourceRequest::SelectNamespace(name) = &request {
+    if let Some(reader) = &reader
+        && let ResourceRequest::SelectNamespace(name) = &request
+    {
         reader.select_namespace(name.as_deref());
     }
     read(reader, request, ui)

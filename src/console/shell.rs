@@ -103,7 +103,7 @@ async fn stream(id: u64, cleared: &ClearedCommand, ctx: &Ctx, ui: &EventSender) 
     let child = &mut process.child;
     let guard = child.id().and_then(GroupGuard::spawn);
     let out = child.stdout.take();
-let err = child.stderr.take();
+    let err = child.stderr.take();
     let out = forward_output(id, out, OutputMasker::stdout(cleared.line()), ui);
     let err = forward_output(id, err, OutputMasker::stderr(cleared.line()), ui);
     let (_, stderr) = futures::future::join(out, err).await;

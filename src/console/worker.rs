@@ -111,7 +111,7 @@ impl Worker {
             return;
         }
         let reader = self.session.reader();
-let ui = self.ui.clone();
+        let ui = self.ui.clone();
         let monitor = monitoring::monitor(&self.ctx, reader.as_ref());
         let configured = monitoring::announcements(&self.ctx, reader.as_ref());
         self.session.alertmanager.clone_from(&monitor.alertmanager);
@@ -137,8 +137,8 @@ let ui = self.ui.clone();
     /// Runs a job, or starts the task that does.
     async fn run(&mut self, job: Job) {
         let ctx = self.ctx.clone();
-let reader = self.session.reader();
-let ui = self.ui.clone();
+        let reader = self.session.reader();
+        let ui = self.ui.clone();
         match job {
             // the UI quits and copies by itself, and the generation of a job shows that it arrived
             Job::Quit | Job::Copy(_) | Job::AcknowledgeSwitch => {}
@@ -261,7 +261,7 @@ let ui = self.ui.clone();
             Job::Record(record) => writes::record(self.journal(), record, ui).await,
             Job::KeepVolumes => {
                 let keeping = self.session.keeping.clone();
-let context = self.session.context().into();
+                let context = self.session.context().into();
                 tokio::spawn(keeping.keep_new(ctx, context, ui));
             }
             Job::RememberGuard(holds) => self.session.keeping.remember_guard(holds).await,
@@ -370,11 +370,11 @@ let context = self.session.context().into();
         now: Time,
     ) {
         let reader = self.session.reader();
-let ui = self.ui.clone();
+        let ui = self.ui.clone();
         let runbooks = self.runbooks.clone();
-let ctx = self.ctx.clone();
+        let ctx = self.ctx.clone();
         let scanner = self.session.scanner.clone();
-let secrets = self.secrets.clone();
+        let secrets = self.secrets.clone();
         let history = self.history.history(&self.ctx);
         self.session.read(async move {
             let request = ScanRequest {
@@ -408,7 +408,7 @@ let secrets = self.secrets.clone();
             ..LogQuery::default()
         };
         let source = self.session.log_source();
-let ui = self.ui.clone();
+        let ui = self.ui.clone();
         self.spawn_stream(*id, logs::read(source, *id, query, since, ui));
     }
 

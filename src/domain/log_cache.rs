@@ -162,7 +162,13 @@ impl LogBook {
     /// Stores a log, or the error from fetching it. The message that the kubelet sends in place of a
     /// log is stored as an error.
     pub fn put(&mut self, key: LogKey, log: Result<Arc<str>, Text>) {
-        let log = log.and_then(|text| if is_placeholder(&text) {Err(text.trim().into())} else {Ok(text)});
+        let log = log.and_then(|text| {
+            if is_placeholder(&text) {
+                Err(text.trim().into())
+            } else {
+                Ok(text)
+            }
+        });
         self.forget(&key);
         let hash = FxBuildHasher.hash_one((&key, &log));
         self.insert(

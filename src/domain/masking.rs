@@ -39,7 +39,7 @@ pub fn masked(command: &str) -> String {
     let mut secrets = secrets(command);
     secrets.sort_by_key(|secret| secret.start);
     let mut out = String::with_capacity(command.len());
-let mut done = 0;
+    let mut done = 0;
     for secret in secrets {
         if secret.start >= done {
             out.extend([&command[done..secret.start], INLINE_MASK]);
@@ -81,8 +81,8 @@ fn secrets(command: &str) -> Vec<Range<usize>> {
     let ends_name = |c: char| is_separator(c) || matches!(c, '"' | '\'');
     // `judged` has the starts of the values that an assigning flag has decided on.
     let mut found = Vec::new();
-let mut judged = Vec::new();
-let mut done = 0;
+    let mut judged = Vec::new();
+    let mut done = 0;
     for (at, separator) in command.match_indices(is_separator) {
         let name = command[..at].rsplit(ends_name).next().unwrap_or_default();
         let value = command[at + separator.len()..].trim_start();

@@ -42,8 +42,10 @@ impl Quantity {
     /// Parses an amount of CPU. A multiple such as `500M` or `4Gi` is a mistake and gives `None`.
     pub(crate) fn cores_from(text: &str) -> Option<Self> {
         let is_multiple = text.ends_with(['k', 'M', 'G', 'T', 'P', 'E', 'i']);
-        if is_multiple { return None; }
-text.parse().ok()
+        if is_multiple {
+            return None;
+        }
+        text.parse().ok()
     }
 
     /// Returns the amount in units of 10⁻⁹.

@@ -43,7 +43,7 @@ pub(crate) async fn store_checkout(
     typed: &str,
 ) -> Result<Config, StoreError> {
     let file = ctx.config_file.clone();
-let repository = repository.to_owned();
+    let repository = repository.to_owned();
     let typed = typed.to_owned();
     spawn_blocking(move || store(&file, &repository, &directory(&typed))).await?
 }

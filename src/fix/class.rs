@@ -25,7 +25,8 @@ impl Fixer {
             return None;
         }
         let location = self.place_of(inventory, &proposal).await?;
-        let dirty = Checkout::open(&location.checkout).and_then(|checkout| checkout.dirty(&[&location.file]));
+        let dirty = Checkout::open(&location.checkout)
+            .and_then(|checkout| checkout.dirty(&[&location.file]));
         let dirty = dirty.ok()?.into_iter();
         Some(PreparedFix {
             patch: Patch {

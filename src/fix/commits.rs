@@ -49,7 +49,13 @@ pub(crate) fn applications_of(
 ) -> Vec<ObjectRef> {
     let own = involved(inventory, diagnosis, cause)
         .into_iter()
-        .filter_map(|object| if object.kind == Kind::App.as_str() {Some(object)} else {application::managing(inventory, &object).ok()?});
+        .filter_map(|object| {
+            if object.kind == Kind::App.as_str() {
+                Some(object)
+            } else {
+                application::managing(inventory, &object).ok()?
+            }
+        });
     let own: Vec<ObjectRef> = own.collect();
     let parent = application::parents(inventory, own.first())
         .into_iter()
@@ -72,7 +78,7 @@ impl Fixer {
             .await?
             .remove(app);
         let manifest = manifest.ok_or_else(|| FixError::NoManifest(app.clone()))?;
-let checkouts = self.checker(inventory).checkouts();
+        let checkouts = self.checker(inventory).checkouts();
         let done = spawn_blocking(move || {
             AppHistory::open(&checkouts, &manifest)
                 .and_then(|mut history| history.as_mut().map(work).transpose())
@@ -92,10 +98,7 @@ let checkouts = self.checker(inventory).checkouts();
         if !diagnosis.fault || !self.has_checkouts() {
             return trace.into();
         }
-let Some(cause) = diagnosis
-            .causes
-            .get(index)
-        else {
+        let Some(cause) = diagnosis.causes.get(index) else {
             return trace.into();
         };
         if cause.id == causes::NODE_RETURNED {

@@ -37,7 +37,11 @@ pub(crate) async fn guest_playbooks(
 ) -> Result<Vec<PlaybookRun>, PlaybookError> {
     let checkouts = Fixer::new(ctx, None, None).checkouts;
     let runs = spawn_blocking(move || gitops::ansible::runs(&checkouts, &guests, &guest)).await??;
-    if is_installed(ANSIBLE_PLAYBOOK) {Ok(runs)} else {Err(PlaybookError::NotInstalled)}
+    if is_installed(ANSIBLE_PLAYBOOK) {
+        Ok(runs)
+    } else {
+        Err(PlaybookError::NotInstalled)
+    }
 }
 
 impl Fixer {
@@ -62,7 +66,13 @@ impl Fixer {
     ) -> Option<String> {
         let is_single = guests.len() == 1;
         let found = self.ansible(inventory, guests).await.ok()?.guests;
-        let places = found.values().filter_map(|source| if is_single {Some(source.describe(MAX_IN_LINE))} else {source.place().map(ToString::to_string)});
+        let places = found.values().filter_map(|source| {
+            if is_single {
+                Some(source.describe(MAX_IN_LINE))
+            } else {
+                source.place().map(ToString::to_string)
+            }
+        });
         let places: Vec<String> = places.collect();
         (!places.is_empty()).then(|| join_truncated(&places, MAX_IN_LINE))
     }
@@ -82,7 +92,7 @@ impl Fixer {
                 let evidence = finding.evidence.first();
                 let quote = evidence.map_or(&*finding.title, |evidence| evidence.quote.as_str());
                 let rule = &finding.id;
-let step = &finding.fix.summary;
+                let step = &finding.fix.summary;
                 (
                     finding.object.object(),
                     format!("Finding {rule}: {quote}. {step}"),

@@ -224,7 +224,7 @@ impl Fixer {
     ) -> Result<Vec<Proposal>, FixError> {
         let checker = self.checker(inventory);
         let mut admitted = Vec::new();
-let mut refusal = None;
+        let mut refusal = None;
         for option in options {
             let live = manifests.get(&option.object).unwrap_or_default();
             match checks::check_proposal(&checker, live, &option).await {
@@ -232,7 +232,10 @@ let mut refusal = None;
                 Err(err) => refusal = refusal.or(Some(err)),
             }
         }
-match refusal { Some(err) if admitted.is_empty() => Err(err), _ => Ok(admitted), }
+        match refusal {
+            Some(err) if admitted.is_empty() => Err(err),
+            _ => Ok(admitted),
+        }
     }
 
     /// Proposes given field values for an object, or for the workload that generates it.
@@ -301,7 +304,7 @@ match refusal { Some(err) if admitted.is_empty() => Err(err), _ => Ok(admitted),
         let live = self.live_object(inventory, &proposal.object).await?;
         fix::check_template(&proposal, &live.manifest)?;
         let manifest = live.manifest.clone();
-let app = live.application.as_ref();
+        let app = live.application.as_ref();
         let app = app.map(|(app, _)| app.clone());
         let proposal = checks::with_losses(inventory, &manifest, proposal);
         let edits = proposal.clone();
@@ -328,7 +331,7 @@ let app = live.application.as_ref();
         field: &FieldPath,
     ) -> Result<Location, FixError> {
         let live = self.live_object(inventory, object).await?;
-let field = field.clone();
+        let field = field.clone();
         self.in_checkouts(live, move |checkouts, target| {
             gitops::locate(checkouts, target, &field)
         })

@@ -68,7 +68,7 @@ impl Fixer {
     ) -> Result<PreparedFix, FixError> {
         let fallbacks = std::mem::take(&mut proposal.fallbacks);
         let ends = proposal.ends.clone();
-let is_chosen = proposal.is_chosen;
+        let is_chosen = proposal.is_chosen;
         let mut best = self.prepare_one(inventory, proposal).boxed().await;
         for fallback in fallbacks {
             if best

@@ -41,7 +41,7 @@ pub(super) fn search(
         .objects_at(&history.head.clone())?
         .unwrap_or_default();
     let mut linked = Vec::new();
-let mut old = 0;
+    let mut old = 0;
     for commit in commits {
         let deployed = history.deployed_at(commit);
         let (is_old, may_miss) = match wanted {

@@ -210,7 +210,7 @@ fn carry_over_last_sync(app: &mut App, previous: Operation) {
 /// list may omit UIDs.
 fn is_same(left: &App, right: &App) -> bool {
     let left = &left.meta.uid;
-let right = &right.meta.uid;
+    let right = &right.meta.uid;
     left == right || left.is_empty() || right.is_empty()
 }
 
@@ -262,7 +262,7 @@ mod tests {
     #[test]
     fn app_of_an_additional_instance_is_listed_once_in_either_order() {
         let object = app("a", AppVia::Kubernetes);
-let mut from_api = app("a", AppVia::Api);
+        let mut from_api = app("a", AppVia::Api);
         Arc::make_mut(&mut from_api).meta.key = Key::new("argocd@first", "web");
         for order in [[&object, &from_api], [&from_api, &object]] {
             let mut inventory = inventory();
@@ -276,7 +276,7 @@ let mut from_api = app("a", AppVia::Api);
     #[test]
     fn different_apps_with_the_same_name_are_both_kept() {
         let object = app("a", AppVia::Kubernetes);
-let other = app("b", AppVia::Api);
+        let other = app("b", AppVia::Api);
         let both = ["argocd Api", "argocd@cluster Kubernetes"];
         for order in [[&object, &other], [&other, &object]] {
             let mut inventory = inventory();

@@ -237,9 +237,10 @@ fn crash(status: &ContainerStatus) -> Option<(&Text, &Text, i32, &Text)> {
         ContainerState::Terminated(_) => true,
         ContainerState::Running(_) | ContainerState::Unknown => false,
     };
-    if !is_down || status.restarts < RECURRING_COUNT { return None; }
-let end = status
-        .last_termination()?;
+    if !is_down || status.restarts < RECURRING_COUNT {
+        return None;
+    }
+    let end = status.last_termination()?;
     Some((&status.image_id, &end.reason, end.exit_code, &end.message))
 }
 
@@ -321,7 +322,7 @@ mod tests {
         let mut inventory = Inventory::new();
         inventory.apply(usage(100));
         let version = inventory.version();
-let facts = inventory.facts();
+        let facts = inventory.facts();
         inventory.apply(usage(100));
         assert_eq!(inventory.version(), version);
         inventory.apply(usage(200));

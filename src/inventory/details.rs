@@ -112,7 +112,7 @@ impl Details {
     /// records the read.
     pub(super) fn listed_in(&self, namespace: Option<&str>) -> impl Iterator<Item = &Arc<Custom>> {
         let kind = Text::new();
-let first = Text::new();
+        let first = Text::new();
         let lists = self.entries.range(
             DetailKey::List {
                 kind,
@@ -189,14 +189,18 @@ impl Inventory {
         let objects = table.flat_map(|table| table.in_namespace(namespace));
         let objects: Vec<&Custom> = objects.map(|object| &**object).collect();
         let is_covered = !objects.is_empty() || self.may_cover(namespace);
-        if self.is_listed(kind) && is_covered {Lookup::Found(objects)} else {not_collected()}
+        if self.is_listed(kind) && is_covered {
+            Lookup::Found(objects)
+        } else {
+            not_collected()
+        }
     }
 
     /// Like [`Self::object`], but also searches the lists that were read on demand.
     pub(crate) fn any_object(&self, reference: &ObjectRef) -> Option<Object> {
         self.object(reference).or_else(|| {
             let kind = reference.kind.clone();
-let namespace = reference.key.namespace.clone();
+            let namespace = reference.key.namespace.clone();
             let Detail::List(list) = self.detail(&DetailKey::List { kind, namespace })?.found()?
             else {
                 return None;

@@ -46,7 +46,7 @@ impl DumpSummary {
             return format!("Read {messages} and no objects, so no cause can be confirmed.");
         }
         let objects = counted(self.objects, "object");
-let logs = counted(self.logs, "log");
+        let logs = counted(self.logs, "log");
         format!("Read {objects} and {logs} from the dump.")
     }
 

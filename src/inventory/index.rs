@@ -199,7 +199,7 @@ impl Indexes {
         if pod.is_finished() {
             return;
         }
-let Some(node) = pod.node.as_ref() else {
+        let Some(node) = pod.node.as_ref() else {
             return;
         };
         let sums = Arc::make_mut(&mut self.asked_by_node);

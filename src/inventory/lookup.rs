@@ -329,7 +329,7 @@ impl Inventory {
 /// Refers to an owner in an object's namespace. It shares their strings, which tables compare faster.
 fn beside(object: &Key, owner: &Owner) -> ObjectRef {
     let namespace = object.namespace.clone();
-let name = owner.name.clone();
+    let name = owner.name.clone();
     ObjectRef::at(owner.kind.clone(), &Key { namespace, name })
 }
 
@@ -420,7 +420,7 @@ mod tests {
         let mut inventory = Inventory::new();
         inventory.put(Object::App(app.into()));
         let key = "argocd.argoproj.io/tracking-id";
-let id = "team_web:/Service:shop/web";
+        let id = "team_web:/Service:shop/web";
         let meta = Meta {
             key: Key::new("shop", "web"),
             annotations: Labels::new(vec![(key.into(), id.into())]),

@@ -36,7 +36,10 @@ impl Inventory {
     /// Replaces the objects of a kind, in one namespace unless it is empty.
     pub(crate) fn replace_all(&mut self, kind: &str, namespace: &str, objects: Vec<Object>) {
         if let Some(kind) = Kind::parse(kind) {
-            let keys = objects.iter().map(|object| object.meta().key.clone()).collect();
+            let keys = objects
+                .iter()
+                .map(|object| object.meta().key.clone())
+                .collect();
             let namespace = (!namespace.is_empty()).then(|| namespace.into());
             self.apply(Update::Listed {
                 kind,

@@ -153,7 +153,7 @@ impl<T: HasMeta> Table<T> {
         let nth = nth - usize::from(is_last);
         let part = &mut parts[nth];
         let at = part.count_before(namespace, name);
-let tag = tag(namespace, name);
+        let tag = tag(namespace, name);
         part.edit(|rows| {
             rows.objects.insert(at, object);
             rows.tags.insert(at, tag);
@@ -203,7 +203,11 @@ let tag = tag(namespace, name);
 
     /// Iterates over all objects, sorted by namespace and name.
     pub fn iter(&self) -> impl DoubleEndedIterator<Item = &Arc<T>> {
-        if self.is_cluster_scoped() {self.recorder.namespace("")} else {self.recorder.whole_table()}
+        if self.is_cluster_scoped() {
+            self.recorder.namespace("")
+        } else {
+            self.recorder.whole_table()
+        }
         CompactIter(self.parts.iter().flat_map(|part| part.rows.objects.iter()))
     }
 

@@ -21,7 +21,7 @@ impl Inventory {
                 .or_else(|| self.instancetype_size(vm));
         }
         let vcpus = vm.spec.vcpus();
-let memory = vm.spec.memory;
+        let memory = vm.spec.memory;
         (!memory.is_zero()).then_some(VmSize { vcpus, memory })
     }
 

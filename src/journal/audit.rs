@@ -169,7 +169,7 @@ impl Journal {
     /// When the file cannot be opened, locked or written. The action must not run in that case.
     pub fn append(&self, record: &Record) -> io::Result<()> {
         let kind = record.kind;
-let id = record.id.as_str();
+        let id = record.id.as_str();
         self.write(MaskedRecord::of(record))
             .inspect(|()| tracing::debug!(?kind, id, "journal entry written"))
             .inspect_err(|error| tracing::warn!(?kind, id, path = ?self.path, %error, "journal entry not written"))

@@ -59,7 +59,7 @@ impl AutoProgress {
         description: &str,
     ) -> Result<(), NotAppended> {
         let entry = entry(date, task, description);
-let backlog = self.backlog.clone();
+        let backlog = self.backlog.clone();
         let waiting = self.lock_backlog();
         let earlier = waiting.as_ref().map_or("", |(_, entries)| entries.as_str());
         let appended = append_lines(&self.path, &format!("{earlier}{entry}\n"));
@@ -83,7 +83,7 @@ let backlog = self.backlog.clone();
         let mut options = OpenOptions::new();
         options.create(true).read(true).append(true).mode(0o600);
         let mut file = options.open(&self.backlog)?;
-let mut entries = String::new();
+        let mut entries = String::new();
         file.lock()?;
         file.read_to_string(&mut entries)?;
         Ok((file, entries))

@@ -112,7 +112,9 @@ fn progress_entries(progress: &str) -> Vec<(Vec<String>, Option<Time>)> {
             heading = Some(first);
         } else if !indented {
             heading = None;
-        } else if let Some(heading) = &heading && let Some((lines, _)) = entries.last_mut() {
+        } else if let Some(heading) = &heading
+            && let Some((lines, _)) = entries.last_mut()
+        {
             let item = ["- ", "* ", "+ "]
                 .iter()
                 .find_map(|mark| text.strip_prefix(mark));
@@ -210,7 +212,7 @@ mod tests {
         ];
         let past = History::new(&progress.join("\n"), &[]);
         let cause = "relay-0: dial 10.1.2.3:2525";
-let now = time("2026-02-01T00:00:00Z");
+        let now = time("2026-02-01T00:00:00Z");
         let found = past.like(cause, now);
         assert_eq!(found.len(), 1, "{found:?}");
         assert!(found[0].starts_with("PROGRESS.md: [2025-11-02]: MAIL OUTAGE - "));

@@ -14,7 +14,11 @@ pub(super) fn field<'v>(object: &'v Value, path: &str) -> Option<&'v Value> {
         Value::Array(items) => items.get(step.parse::<usize>().ok()?),
         other => other.get(step),
     };
-    if path.contains('~') {object.pointer(path)} else {path.split('/').skip(1).try_fold(object, step)}
+    if path.contains('~') {
+        object.pointer(path)
+    } else {
+        path.split('/').skip(1).try_fold(object, step)
+    }
 }
 
 /// Returns the string at a JSON pointer, or an empty string if there is none.
@@ -104,7 +108,7 @@ fn pod_spec(load: &WorkloadRow) -> Value {
     let probe = |path: &str| json!({"httpGet": {"path": path, "port": 8080, "scheme": "HTTP"}, "periodSeconds": 10, "timeoutSeconds": 1, "failureThreshold": 3, "successThreshold": 1});
     let mut container = json!({"name": load.name, "image": load.image, "imagePullPolicy": "IfNotPresent", "resources": {"requests": {"cpu": format!("{}m", load.cpu), "memory": format!("{}Mi", load.memory)}, "limits": {"memory": format!("{}Mi", load.limit)}}, "ports": [{"containerPort": 8080, "protocol": "TCP"}], "livenessProbe": probe("/healthz"), "readinessProbe": probe("/ready")});
     let mut mounts = Vec::new();
-let mut volumes = Vec::new();
+    let mut volumes = Vec::new();
     if let Some((claim, path)) = load.claim {
         mounts.push(json!({"name": "data", "mountPath": path}));
         volumes.push(json!({"name": "data", "persistentVolumeClaim": {"claimName": claim}}));

@@ -101,8 +101,8 @@ pub(super) async fn serve(lab: Arc<Lab>, server: Server, service: Router) {
             server.identity.acceptor.clone()
         };
         let service = service.clone();
-let lab = lab.clone();
-let idle = server.idle;
+        let lab = lab.clone();
+        let idle = server.idle;
         tokio::spawn(async move {
             let handshake_timeout = idle.unwrap_or(HANDSHAKE);
             let Ok(Ok(stream)) =

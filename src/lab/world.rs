@@ -338,7 +338,13 @@ impl World {
 
     /// Returns the namespaces in which an object has a fault.
     pub(super) fn faulty_namespaces(&self) -> BTreeSet<String> {
-        self.with(|state| state.faults.keys().map(|(_, (namespace, _))| namespace.clone()).collect())
+        self.with(|state| {
+            state
+                .faults
+                .keys()
+                .map(|(_, (namespace, _))| namespace.clone())
+                .collect()
+        })
     }
 
     /// Returns the namespaces in which a pod or a workload changed since the previous call. The empty

@@ -64,7 +64,11 @@ pub(super) fn mask_bodies(line: &str) -> Cow<'_, str> {
 /// Returns `None` if the word has no secret.
 fn mask_word(word: &str, is_secret: bool) -> Option<String> {
     let plain = shlex::split(word)?.pop()?;
-    let flag = if plain.starts_with('-') {plain.find(['=', '{', '[']).unwrap_or_default()} else {0};
+    let flag = if plain.starts_with('-') {
+        plain.find(['=', '{', '[']).unwrap_or_default()
+    } else {
+        0
+    };
     let body = plain[flag..].trim_start_matches('=');
     let flag = &plain[..plain.len() - body.len()];
     let quoted = |body: &str| format!("{flag}'{}'", body.replace('\'', r"'\''"));
@@ -108,7 +112,7 @@ fn mask_body(body: &mut Value, is_secret: bool) {
     for operation in body.as_array_mut().into_iter().flatten() {
         let path = operation["path"].as_str().unwrap_or_default();
         let first = path.split('/').nth(1);
-let last = path.rsplit('/').next();
+        let last = path.rsplit('/').next();
         // The path of a variable has its index, and not its name.
         let is_hidden = (is_secret && first.is_some_and(|field| SECRET_FIELDS.contains(&field)))
             || (path.contains("/env/") && last == Some("value"));

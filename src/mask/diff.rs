@@ -24,7 +24,11 @@ pub(crate) fn mask_versions(old: &mut Value, new: &mut Value) {
         let is_aligned = clear.lines().count() == masked.lines().count();
         let lines = masked.split('\n').enumerate().map(|(at, line)| {
             let is_changed = changed.contains(&at) || (!is_aligned && !changed.is_empty());
-            if is_changed && count_masks(line) > 0 {format!("{line}{CHANGED}")} else {line.to_owned()}
+            if is_changed && count_masks(line) > 0 {
+                format!("{line}{CHANGED}")
+            } else {
+                line.to_owned()
+            }
         });
         *masked = lines.collect::<Vec<_>>().join("\n");
     });

@@ -152,7 +152,11 @@ fn mask_arguments(args: Vec<&mut String>) {
             // An argument needs no quotes, so a value that fills it may contain spaces.
             let flag = line.get(start..secret.start).unwrap_or_default();
             let is_flag = flag.starts_with("--") && flag.find(['=', ' ']) == Some(flag.len() - 1);
-            if flag.is_empty() || is_flag {flag.len()..arg.len()} else {flag.len()..secret.end.min(end) - start}
+            if flag.is_empty() || is_flag {
+                flag.len()..arg.len()
+            } else {
+                flag.len()..secret.end.min(end) - start
+            }
         });
         *arg = text::replace(arg, inside.collect()).into_owned();
         start = end + 1;
@@ -199,7 +203,13 @@ fn mask_helm_values(helm: &mut Map<String, Value>) {
 fn mask_by_key(name: &str, value: &mut Value, is_below_secret: bool) {
     let is_reference =
         ["name", "namespace", "secretName"].contains(&name) || name.starts_with("existing");
-    let hides = |text: &str| if is_below_secret && !is_reference {Sensitivity::Secret.hides(text)} else {Sensitivity::of(name).hides(text)};
+    let hides = |text: &str| {
+        if is_below_secret && !is_reference {
+            Sensitivity::Secret.hides(text)
+        } else {
+            Sensitivity::of(name).hides(text)
+        }
+    };
     match value {
         Value::Object(fields) => {
             let is_group = name == "stringData" || (groups_secrets(name) && !name.ends_with("Ref"));

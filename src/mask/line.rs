@@ -55,7 +55,9 @@ impl<'a> Entry<'a> {
         let indicator = self.value.rsplit(' ').next().unwrap_or_default();
         let is_tagged = self.value.starts_with(['!', '&']) || indicator == self.value;
         let modifiers = indicator.strip_prefix(['|', '>']);
-        is_tagged && modifiers.is_some_and(|modifiers| modifiers.chars().all(|c| "+-123456789".contains(c)))
+        is_tagged
+            && modifiers
+                .is_some_and(|modifiers| modifiers.chars().all(|c| "+-123456789".contains(c)))
     }
 }
 
@@ -119,7 +121,11 @@ pub(super) fn listed_password(content: &str) -> Option<&str> {
         let is_port = port == "*" || port.parse::<u16>().is_ok_and(|port| port >= 1000);
         let is_address = database.len() <= 4 && u16::from_str_radix(user, 16).is_ok();
         let is_name = |field: &&str| !field.contains([' ', '"', '=']);
-        if is_port && !is_address && [host, database, user].iter().all(is_name) { next() } else { None }
+        if is_port && !is_address && [host, database, user].iter().all(is_name) {
+            next()
+        } else {
+            None
+        }
     };
     let user_list = || {
         let (user, rest) = content.strip_prefix('"')?.split_once('"')?;

@@ -68,7 +68,11 @@ impl LogMasker {
             found.extend(inside.map(|secret| secret.start - start..secret.end - start));
         }
         let is_short = line.len() <= LONGEST_NAMING_LINE;
-        self.reach = if is_short && signs.has_name() {2} else {self.reach.saturating_sub(1)};
+        self.reach = if is_short && signs.has_name() {
+            2
+        } else {
+            self.reach.saturating_sub(1)
+        };
         let last = self.context.trim_end().rfind('\n').map_or(0, |at| at + 1);
         self.context.drain(..last);
         self.context
@@ -99,7 +103,7 @@ pub(crate) fn mask_across_lines(log: &str) -> Cow<'_, str> {
         return mask_keeping_lines(log);
     }
     let mut masker = LogMasker::default();
-let mut found = Vec::new();
+    let mut found = Vec::new();
     for line in crate::text::lines(log) {
         let is_open = masker.reach > 0 || !masker.structure.is_idle();
         if is_open || may_name_later_value(line.trim_end()) {
@@ -202,7 +206,7 @@ mod tests {
     fn a_private_key_is_masked_across_lines() {
         let mark = |word| format!("-----{word} PRIVATE KEY-----");
         let begin = mark("BEGIN");
-let end = mark("END");
+        let end = mark("END");
         let mut masker = LogMasker::default();
         let masked = [&*begin, "TUlJRQ", "QQ==", &*end, "ready"].map(|line| masker.mask(line));
         assert_eq!(masked, [&*begin, "***", "***", &*end, "ready"]);

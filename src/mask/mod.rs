@@ -65,8 +65,10 @@ pub(crate) fn sanitize_keeping_writers(object: &mut Value) {
         let owned = ["f:replicas", "f:template"].into_iter();
         let owned = owned.filter(|field| entry["fieldsV1"]["f:spec"].get(field).is_some());
         let owned: Map<String, Value> = owned.map(|field| (field.into(), json!({}))).collect();
-        if owned.is_empty() { return None; }
-let mut entry = entry.as_object()?.clone();
+        if owned.is_empty() {
+            return None;
+        }
+        let mut entry = entry.as_object()?.clone();
         entry.insert("fieldsV1".into(), json!({"f:spec": owned}));
         Some(Value::Object(entry))
     });
@@ -154,7 +156,11 @@ pub(crate) fn mask_cell<'a>(heading: &str, text: &'a str, holds_credentials: boo
         Sensitivity::Ambiguous if holds_credentials => Sensitivity::Secret,
         other => other,
     };
-    if sensitivity.hides(text) {MASK.into()} else {mask_text(text)}
+    if sensitivity.hides(text) {
+        MASK.into()
+    } else {
+        mask_text(text)
+    }
 }
 
 /// Counts the masks in a text. A longer row of asterisks is decoration.

@@ -11,7 +11,7 @@ const LOOKUPS: [&str; 5] = ["get(", "env(", "Env(", "fetch(", "["];
 /// Returns the secrets of the list or map that opens at `start`, and where it or its line ends.
 pub(super) fn in_brackets(text: &str, start: usize, field: Field) -> (Vec<Range<usize>>, usize) {
     let mut found = Vec::new();
-let mut open = Vec::new();
+    let mut open = Vec::new();
     // The field whose value comes next, and whether that value may have spaces.
     let mut named = Some((field, true));
     let mut at = start;
@@ -27,7 +27,7 @@ let mut open = Vec::new();
                 let has_spaces = named.is_none_or(|(_, has_spaces)| has_spaces);
                 let (token, end) = token(text, at, bracket == '{' && named.is_none(), has_spaces);
                 let is_quoted = token.start > at;
-let rest = text[end..].trim_start_matches(' ');
+                let rest = text[end..].trim_start_matches(' ');
                 at = end;
                 if named.is_none() && rest.starts_with([':', '=']) {
                     let value = rest[1..].strip_prefix('>').unwrap_or(&rest[1..]);
@@ -63,8 +63,11 @@ fn token(text: &str, start: usize, is_key: bool, has_spaces: bool) -> (Range<usi
     };
     let rest = &text[start..];
     // The braces of `${TOKEN}` do not close the map.
-    let reference = if rest.starts_with('$') { rest
-        .find(['}', ')', '\n']) } else { None };
+    let reference = if rest.starts_with('$') {
+        rest.find(['}', ')', '\n'])
+    } else {
+        None
+    };
     let end = rest.char_indices().skip(1).find(|(_, c)| is_end(*c));
     let end = end.map_or(rest.len(), |(at, _)| at);
     let closes = reference == Some(end) && rest[..end].contains(['{', '(']);
@@ -80,7 +83,11 @@ fn after_quote(text: &str, end: usize) -> usize {
 
 /// Returns the secrets in an item. Unquoted words may be the reason of an error.
 fn item(text: &str, range: Range<usize>, field: Field, is_quoted: bool) -> Vec<Range<usize>> {
-    let start = if is_quoted {range.start} else {after_scheme(text, range.start).min(range.end)};
+    let start = if is_quoted {
+        range.start
+    } else {
+        after_scheme(text, range.start).min(range.end)
+    };
     let value = &text[start..range.end];
     let is_sentence = !is_quoted && value.contains(' ');
     let parts = value.split(|c| is_sentence && c == ' ');
@@ -123,8 +130,8 @@ pub(super) fn is_expression(value: &str) -> bool {
 /// Returns the strings of the expression at `start` that are secrets.
 pub(super) fn in_expression(text: &str, start: usize, name: Sensitivity) -> Vec<Range<usize>> {
     let mut found = Vec::new();
-let mut at = start;
-let mut depth = 0;
+    let mut at = start;
+    let mut depth = 0;
     while let Some(next) = text[at..].chars().next() {
         if let Some(inside) = quoted(text, at) {
             let is_lookup = LOOKUPS.iter().any(|call| text[..at].ends_with(call));

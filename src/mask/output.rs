@@ -137,7 +137,11 @@ impl OutputMasker {
         // A file in one string was masked without its escapes, which would mislead the patterns.
         let is_file = self.keys == Some(margin.len())
             && field(content).is_some_and(|(_, value)| unquoted(value).contains('\n'));
-        if is_file {masked} else {self.text.mask(&masked)}
+        if is_file {
+            masked
+        } else {
+            self.text.mask(&masked)
+        }
     }
 
     /// Returns `None` if the line stays as it is.
@@ -257,17 +261,23 @@ fn prints_bare_secret(command: &str) -> bool {
     let starts = SELECTORS.iter().filter_map(|part| command.find(part));
     // Any filter can remove the `data:` above a value.
     let prints_values = is_secret && (command.contains("yaml") || command.contains("json"));
-    let pipe = if prints_values { command.find('|') } else { None };
+    let pipe = if prints_values {
+        command.find('|')
+    } else {
+        None
+    };
     let Some(start) = starts.chain(pipe).min() else {
         return false;
     };
     let selection = &command[start..];
     let words = || selection.split(|c: char| !c.is_alphanumeric() && !"_-".contains(c));
     let has = |wanted: &[&str]| words().any(|word| wanted.contains(&word));
-    if is_secret {!has(&["metadata", "type"]) || has(&["data", "stringData", "annotations"])} else {
-            words().any(|word| Sensitivity::of(word) == Sensitivity::Secret)
-                || (has(&["env"]) && has(&["value"]) && !selection.contains("=="))
-        }
+    if is_secret {
+        !has(&["metadata", "type"]) || has(&["data", "stringData", "annotations"])
+    } else {
+        words().any(|word| Sensitivity::of(word) == Sensitivity::Secret)
+            || (has(&["env"]) && has(&["value"]) && !selection.contains("=="))
+    }
 }
 
 fn indentation(line: &str) -> usize {
@@ -294,7 +304,11 @@ fn unquoted(value: &str) -> Cow<'_, str> {
 /// Writes a text in the style of the scalar that it replaces.
 fn requoted(original: &str, text: &str) -> String {
     let comma = if original.ends_with(',') { "," } else { "" };
-    if original.starts_with('"') {format!("{}{comma}", Value::from(text))} else {format!("{text}{comma}")}
+    if original.starts_with('"') {
+        format!("{}{comma}", Value::from(text))
+    } else {
+        format!("{text}{comma}")
+    }
 }
 
 /// Masks a value as that of a field in an object. Returns `None` if it has no secret.

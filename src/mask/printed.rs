@@ -58,18 +58,25 @@ fn mask_lines(text: &str) -> Cow<'_, str> {
 /// Masks each part on its own, so that no mask replaces a delimiter.
 fn mask_between<'a>(text: &'a str, delimiters: &[char]) -> Cow<'a, str> {
     let mut found = Vec::new();
-let mut end = 0;
+    let mut end = 0;
     // The indentation of the `secretKeyRef` or `configMapKeyRef` that the part belongs to.
     let mut reference: Option<usize> = None;
     for part in text.split(delimiters) {
         // An indented sentence is not a field of a YAML document.
         let content = part.trim_start();
         let depth = part.len() - content.len();
-        reference = if content.trim_end().ends_with("KeyRef:") {Some(depth)} else {reference.filter(|outer| depth > *outer)};
+        reference = if content.trim_end().ends_with("KeyRef:") {
+            Some(depth)
+        } else {
+            reference.filter(|outer| depth > *outer)
+        };
         let content = content.strip_prefix("- ").unwrap_or(content).trim_start();
         // A mask in the name of a key would be applied to a cluster.
-        let key_name = if reference.is_some() { content
-            .strip_prefix("key: ") } else { None };
+        let key_name = if reference.is_some() {
+            content.strip_prefix("key: ")
+        } else {
+            None
+        };
         let content = key_name.unwrap_or(content);
         let start = end + part.len() - content.len();
         let secrets = secrets_in_message(content).into_iter();
@@ -82,8 +89,8 @@ let mut end = 0;
 /// The names of the fields are the program's own, so only the strings are examined.
 fn mask_json(json: &str) -> Cow<'_, str> {
     let mut out = String::new();
-let mut done = 0;
-let mut from = 0;
+    let mut done = 0;
+    let mut from = 0;
     while let Some(literal) = next_string(json, from) {
         from = literal.end;
         if let Some(masked) = mask_literal(&json[literal.clone()]) {
@@ -113,7 +120,11 @@ fn next_string(json: &str, from: usize) -> Option<Range<usize>> {
 
 /// Returns `None` if the string has no secret.
 fn mask_literal(literal: &str) -> Option<String> {
-    let text: Cow<'_, str> = if literal.contains('\\') {serde_json::from_str::<String>(literal).ok()?.into()} else {literal.trim_matches('"').into()};
+    let text: Cow<'_, str> = if literal.contains('\\') {
+        serde_json::from_str::<String>(literal).ok()?.into()
+    } else {
+        literal.trim_matches('"').into()
+    };
     match mask_lines(&text) {
         Cow::Owned(masked) => Some(Value::String(masked).to_string()),
         Cow::Borrowed(_) => None,

@@ -50,7 +50,7 @@ fn phrases(row: &str) -> impl Iterator<Item = (usize, &str)> {
         let ends = |at: &usize| bytes[*at] == b'\n' || bytes[*at..].starts_with(GAP.as_bytes());
         let length = (0..bytes.len()).find(ends).unwrap_or(bytes.len());
         let start = row.len() - rest.len();
-let phrase = &rest[..length];
+        let phrase = &rest[..length];
         rest = &rest[length..];
         (length > 0).then_some((start, phrase.trim_ascii_end()))
     })
@@ -70,7 +70,7 @@ fn search(phrase: &str) -> Vec<Range<usize>> {
     let mut secrets = secrets_in_message(phrase);
     secrets.retain(|secret| {
         let before = phrase.get(..secret.start);
-let value = phrase.get(secret.clone());
+        let value = phrase.get(secret.clone());
         before
             .zip(value)
             .is_some_and(|(before, value)| is_certain(before, value))

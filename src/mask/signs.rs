@@ -95,7 +95,7 @@ fn scan(bytes: &[u8]) -> Option<u64> {
     let (automaton, needles) = SEARCH.as_ref()?;
     let mut state = automaton.start_state(Anchored::No).ok()?;
     let mut found = 0;
-let mut run = 0;
+    let mut run = 0;
     for (at, byte) in bytes.iter().enumerate() {
         state = automaton.next_state(Anchored::No, state, *byte);
         if automaton.is_match(state) {

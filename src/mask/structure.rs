@@ -58,7 +58,11 @@ impl Structure {
     pub(super) fn of_file(name: &str) -> Self {
         Self {
             is_file: true,
-            file: if Signs::of(name).has_name() {Field::default().file(name)} else {Field::default()},
+            file: if Signs::of(name).has_name() {
+                Field::default().file(name)
+            } else {
+                Field::default()
+            },
             ..Self::default()
         }
     }
@@ -80,16 +84,24 @@ impl Structure {
 
     /// Returns the secrets of the next line, as slices of it.
     pub(super) fn next_line<'a>(&mut self, line: &'a str) -> Vec<&'a str> {
-        let line = if self.is_file {line.trim_end()} else {line::without_prefix(line).trim_end()};
+        let line = if self.is_file {
+            line.trim_end()
+        } else {
+            line::without_prefix(line).trim_end()
+        };
         let column = line::column(line);
         let content = &line[column..];
         if let Some(quotes) = self.quotes {
-if content.contains(quotes) { self.quotes = None; }
+            if content.contains(quotes) {
+                self.quotes = None;
+            }
             return content.split(quotes).take(1).collect();
         }
         if content.is_empty() {
             self.table = None;
-if !self.reads_file() { self.section = None; }
+            if !self.reads_file() {
+                self.section = None;
+            }
             return Vec::new();
         }
         let dash = line::dash(&line[..column]);
@@ -100,7 +112,9 @@ if !self.reads_file() { self.section = None; }
         if content.starts_with('#') || !content.contains(char::is_alphanumeric) {
             return Vec::new();
         }
-        if self.table.is_none() && let Some(table) = Table::with_header(content) {
+        if self.table.is_none()
+            && let Some(table) = Table::with_header(content)
+        {
             self.table = Some(table);
             return Vec::new();
         }
@@ -119,7 +133,9 @@ if !self.reads_file() { self.section = None; }
         while let Some((_, _, nesting)) = self.open.pop_if(|(at, _, nesting)| {
             column < *at || (column == *at && !(is_item && *nesting == Nesting::Brackets))
         }) {
-if nesting == Nesting::File { self.section = None; }
+            if nesting == Nesting::File {
+                self.section = None;
+            }
         }
     }
 
@@ -128,7 +144,11 @@ if nesting == Nesting::File { self.section = None; }
     }
 
     fn reads_file(&self) -> bool {
-        self.is_file || self.open.iter().any(|(.., nesting)| *nesting == Nesting::File)
+        self.is_file
+            || self
+                .open
+                .iter()
+                .any(|(.., nesting)| *nesting == Nesting::File)
     }
 
     /// Returns the field that encloses the current line.
@@ -143,13 +163,16 @@ if nesting == Nesting::File { self.section = None; }
     fn read<'a>(&mut self, column: usize, content: &'a str, is_item: bool) -> Vec<&'a str> {
         let previous = self.previous.take();
         let is_top = matches!(self.nesting(), None | Some(Nesting::File));
-        if is_top && !is_item && let Some(name) = line::section(content) {
+        if is_top
+            && !is_item
+            && let Some(name) = line::section(content)
+        {
             self.section = None;
             self.section = Some(child(self.parent(), name));
             return Vec::new();
         }
         let parent = self.parent();
-let item = scalar(content);
+        let item = scalar(content);
         // Below `password:`, `a=b` is a password, and so is base64 with its padding.
         let is_text = |entry: &Entry<'_>| {
             entry.separator == "="
@@ -186,9 +209,11 @@ let item = scalar(content);
             return parts(content, parent);
         }
         let is_value = !is_top || is_item || !item.contains([' ', '\t']);
-let mut secret = line::listed_password(content);
-if is_value { secret = secret.or_else(|| parent.item().secret(item)); }
-let secret = secret.or_else(|| self.directive(column, content));
+        let mut secret = line::listed_password(content);
+        if is_value {
+            secret = secret.or_else(|| parent.item().secret(item));
+        }
+        let secret = secret.or_else(|| self.directive(column, content));
         secret.into_iter().collect()
     }
 
@@ -199,9 +224,13 @@ let secret = secret.or_else(|| self.directive(column, content));
         let is = |word: &str| key.eq_ignore_ascii_case(word);
         let named = if is("value") { name } else { None };
         let field = named.unwrap_or_else(|| child(parent, key));
-let name = if is("name") || is("key") {
-Some(child(Field::default(), scalar(value))).filter(|name| !name.is_plain())
-} else if named.is_none() { name } else { None };
+        let name = if is("name") || is("key") {
+            Some(child(Field::default(), scalar(value))).filter(|name| !name.is_plain())
+        } else if named.is_none() {
+            name
+        } else {
+            None
+        };
         self.previous = name.map(|name| Previous::Name(name, at)).or(self.previous);
         let is_secret = field.value == Sensitivity::Secret;
         let is_sentence = key.contains(' ') && entry.separator.contains(':') && parent.is_plain();
@@ -237,7 +266,7 @@ Some(child(Field::default(), scalar(value))).filter(|name| !name.is_plain())
         let is_secret = field.value == Sensitivity::Secret;
         for quotes in ["\"\"\"", "'''"] {
             if is_secret && let Some(start) = entry.value.strip_prefix(quotes) {
-self.quotes = (!start.contains(quotes)).then_some(quotes);
+                self.quotes = (!start.contains(quotes)).then_some(quotes);
                 return start.split(quotes).take(1).collect();
             }
         }
@@ -246,9 +275,12 @@ self.quotes = (!start.contains(quotes)).then_some(quotes);
             && !entry.key.contains(' ')
             && !entry.value.contains(['=', '&', ';']);
         let has_spaces = entry.separator.len() > 1 || entry.separator == ">" || is_property;
-        let value = if has_spaces || quoted(entry.value, 0).is_some() {scalar(entry.value)} else {
-// A command may follow the assignment.
-entry.value.split(' ').next().unwrap_or_default()};
+        let value = if has_spaces || quoted(entry.value, 0).is_some() {
+            scalar(entry.value)
+        } else {
+            // A command may follow the assignment.
+            entry.value.split(' ').next().unwrap_or_default()
+        };
         // The patterns find the value beside a secret name, but not where it ends in a file.
         let is_known = is_named
             || !self.parent().is_plain()
@@ -277,22 +309,32 @@ entry.value.split(' ').next().unwrap_or_default()};
             return None;
         }
         let is_aligned = rest.starts_with(' ') || content[name.len()..].starts_with('\t');
-        let is_setting = if self.reads_file() {!value.split(' ').next().is_some_and(is_prose)} else {
-                let is_set_off = is_aligned || (column > 1 && name.contains('_'));
-                !value.contains([' ', '\t']) && (is_set_off || looks_generated(value))
-            };
+        let is_setting = if self.reads_file() {
+            !value.split(' ').next().is_some_and(is_prose)
+        } else {
+            let is_set_off = is_aligned || (column > 1 && name.contains('_'));
+            !value.contains([' ', '\t']) && (is_set_off || looks_generated(value))
+        };
         let field = is_setting.then(|| child(self.parent(), name))?;
         self.secret(field, value)
     }
 
     fn secret<'a>(&self, field: Field, value: &'a str) -> Option<&'a str> {
-        if self.reads_file() {field.secret_in_file(value)} else {field.secret(value)}
+        if self.reads_file() {
+            field.secret_in_file(value)
+        } else {
+            field.secret(value)
+        }
     }
 }
 
 /// Like [`Field::child`], but without allocating for most names.
 fn child(parent: Field, name: &str) -> Field {
-    if parent.is_plain() && !Signs::of(name).has_name() {parent} else {parent.child(name)}
+    if parent.is_plain() && !Signs::of(name).has_name() {
+        parent
+    } else {
+        parent.child(name)
+    }
 }
 
 fn names_secret(sentence: &str) -> bool {

@@ -70,7 +70,7 @@ impl Table {
     /// Returns the secrets of a row, or `None` if the line is no row.
     pub(super) fn secrets<'a>(&self, line: &'a str) -> Option<Vec<&'a str>> {
         let mut found = Vec::new();
-let mut name = "";
+        let mut name = "";
         let mut cells = self.separator.cells(line);
         cells.clone().nth(1)?;
         for (at, column) in self.columns.iter().enumerate() {

@@ -29,10 +29,7 @@ fn pattern(index: usize) -> Option<&'static Regex> {
         [const { OnceLock::new() }; PATTERNS.len()];
     let compile = || {
         let (.., expression) = PATTERNS[index];
-        RegexBuilder::new(expression)
-            .unicode(false)
-            .build()
-            .ok()
+        RegexBuilder::new(expression).unicode(false).build().ok()
     };
     COMPILED[index].get_or_init(compile).as_ref()
 }
@@ -71,7 +68,9 @@ pub(super) fn secrets_in_message(text: &str) -> Vec<Range<usize>> {
         let starts_sentence = text
             .get(..secret.start)
             .is_some_and(|before| before.ends_with(": "))
-            && text.get(secret.end..).is_some_and(|after| after.starts_with(' '));
+            && text
+                .get(secret.end..)
+                .is_some_and(|after| after.starts_with(' '));
         !(is_masked || (is_ambiguous && (starts_sentence || is_object_name(value))))
     };
     let mut found = find(text, signs, keep);
@@ -137,7 +136,7 @@ pub(super) fn replace(text: &str, mut ranges: Vec<Range<usize>>) -> Cow<'_, str>
     }
     ranges.sort_by_key(|range| range.start);
     let mut out = String::with_capacity(text.len());
-let mut done = 0;
+    let mut done = 0;
     for range in ranges {
         if range.start > done || out.is_empty() {
             out.extend([&text[done..range.start], INLINE_MASK]);
@@ -152,7 +151,7 @@ impl Rule {
         let end = groups.get(0)?.end();
         let range = groups.get(1).map_or(end..end, |group| group.range());
         let group = text.get(range.clone())?;
-let rest = text.get(end..)?;
+        let rest = text.get(end..)?;
         let is_secret = match self {
             Self::Always => true,
             Self::Literal => Sensitivity::Secret.hides(group),
@@ -164,7 +163,7 @@ let rest = text.get(end..)?;
             Self::Assignment => false,
             Self::NamedAfter => {
                 let name = text.get(groups.get(2)?.range())?;
-let value = group.trim_matches(['"', '\'']);
+                let value = group.trim_matches(['"', '\'']);
                 return Sensitivity::of(name)
                     .hides(value)
                     .then(|| range_in(text, value));

@@ -40,24 +40,34 @@ pub(super) fn is_prose(word: &str) -> bool {
 pub(super) fn string(text: &str, start: usize, name: &str) -> Option<Range<usize>> {
     let inside = quoted(text, start)?;
     let sensitivity = Sensitivity::of(name);
-let string = &text[inside.clone()];
+    let string = &text[inside.clone()];
     // `("password", "token")` is a list of names.
-    let is_secret = if name.contains(char::is_lowercase) {hides_string(sensitivity, string)} else {sensitivity.hides(string)};
+    let is_secret = if name.contains(char::is_lowercase) {
+        hides_string(sensitivity, string)
+    } else {
+        sensitivity.hides(string)
+    };
     is_secret.then_some(inside)
 }
 
 /// Returns the secret that starts at `start` as the text of an XML element.
 pub(super) fn element(text: &str, start: usize, name: &str) -> Option<Range<usize>> {
-    if !Signs::of(name).has_name() { return None; }
-let rest = text
-        .get(start..)?
-        .trim_start();
+    if !Signs::of(name).has_name() {
+        return None;
+    }
+    let rest = text.get(start..)?.trim_start();
     let (value, _) = match rest.strip_prefix("<![CDATA[") {
         Some(data) => data.split_once("]]>")?,
-        None => rest.split_at_checked(rest.find('<')?).filter(|(_, end)| end.starts_with("</"))?,
+        None => rest
+            .split_at_checked(rest.find('<')?)
+            .filter(|(_, end)| end.starts_with("</"))?,
     };
     // XML does not refer to the Secrets of Kubernetes.
-    let sensitivity = if name.to_lowercase().ends_with("secret") {Sensitivity::Secret} else {Sensitivity::of(name)};
+    let sensitivity = if name.to_lowercase().ends_with("secret") {
+        Sensitivity::Secret
+    } else {
+        Sensitivity::of(name)
+    };
     sensitivity
         .hides(value.trim())
         .then(|| range_in(text, value.trim()))
@@ -81,8 +91,8 @@ pub(super) fn assigned(
         name.start += 1;
     }
     let key = &text[name.clone()];
-let start = separator.end;
-let rest = &text[separator.end..];
+    let start = separator.end;
+    let rest = &text[separator.end..];
     if key != "data" && !Signs::of(key).has_name() {
         return Vec::new();
     }
@@ -110,9 +120,9 @@ fn assigned_scalar(
 ) -> Option<Range<usize>> {
     let start = separator.end;
     let before = text.get(..name.start)?;
-let separator = text.get(separator)?;
+    let separator = text.get(separator)?;
     let name = text.get(name)?;
-let rest = text.get(start..)?;
+    let rest = text.get(start..)?;
     if name == "stringData" || (name == "data" && text.contains("kind: Secret\n")) {
         return block(text, indentation(before)?, start);
     }
@@ -129,9 +139,11 @@ let rest = text.get(start..)?;
     }
     // Python marks bytes and raw strings.
     let has_marker = rest.starts_with(['b', 'r']) && separator.ends_with(' ');
-let mut in_quotes = quoted(text, start);
-if has_marker { in_quotes = in_quotes.or_else(|| quoted(text, start + 1)); }
-let range = match in_quotes {
+    let mut in_quotes = quoted(text, start);
+    if has_marker {
+        in_quotes = in_quotes.or_else(|| quoted(text, start + 1));
+    }
+    let range = match in_quotes {
         Some(range) => range,
         None if rest.starts_with('=') || rest.starts_with("{{") || rest.starts_with("${{") => {
             return None;
@@ -151,7 +163,9 @@ let range = match in_quotes {
     };
     let value = text.get(range)?;
     // The default of a variable: `${DB:-x}`, or `${DB:x}` in Spring.
-    let reference = value.strip_prefix("${").and_then(|rest| rest.strip_suffix('}'));
+    let reference = value
+        .strip_prefix("${")
+        .and_then(|rest| rest.strip_suffix('}'));
     let default = reference
         .and_then(|reference| reference.split_once(':'))
         .filter(|(variable, default)| {
@@ -165,7 +179,7 @@ let range = match in_quotes {
 fn in_sentence(text: &str, before: &str, start: usize) -> Option<Range<usize>> {
     let range = word(text, start);
     let value = text.get(range.clone())?;
-let after = text.get(range.end..)?;
+    let after = text.get(range.end..)?;
     // The name ends a path, an image or an ARN.
     if before.ends_with(['/', ':', '@']) || value.ends_with(':') || is_prose(value) {
         return None;
@@ -181,12 +195,14 @@ let after = text.get(range.end..)?;
     let sentence = (String::from_iter(sentence) + value).to_lowercase();
     let is_failure = FAILURES.split(' ').any(|part| sentence.contains(part));
     let is_last = line(after).is_empty() || after.starts_with([',', '}', '"', '\'']);
-    let is_value = if is_failure {looks_generated(value)} else {
-            is_last
-                || !value
-                    .chars()
-                    .all(|c| c.is_alphabetic() || "/'.".contains(c))
-        };
+    let is_value = if is_failure {
+        looks_generated(value)
+    } else {
+        is_last
+            || !value
+                .chars()
+                .all(|c| c.is_alphabetic() || "/'.".contains(c))
+    };
     is_value.then_some(range)
 }
 
@@ -233,7 +249,7 @@ pub(super) fn quoted(text: &str, start: usize) -> Option<Range<usize>> {
         .next()
         .filter(|c| "\"'".contains(*c))?;
     let start = start + escapes + 1;
-let rest = &rest[escapes + 1..];
+    let rest = &rest[escapes + 1..];
     let mut ends = rest.match_indices([quote, '\n']);
     let length = ends.find_map(|(at, end)| {
         let slashes = at - rest[..at].trim_end_matches('\\').len();

@@ -63,7 +63,7 @@ impl Checker {
                 continue;
             }
             let settings = self.argocd_settings(&app.new, "argocd-cm").await;
-let object = object_of(&app.new);
+            let object = object_of(&app.new);
             for (option, mut defect) in needs {
                 let (reason, is_certain) =
                     match &settings {
@@ -109,7 +109,7 @@ pub(super) fn describe(diff: &RepoDiff, at: usize, report: &mut CheckReport) {
         return;
     };
     let name = app.name();
-let mut gap = None;
+    let mut gap = None;
     let of_app = |keys: &[&str]| diff.locate_app(at, &FieldPath::of(keys));
     let mut add = |severity, place, message: String| {
         report.add(
@@ -260,7 +260,7 @@ fn misplaced(diff: &RepoDiff, at: usize, report: &mut CheckReport) {
     )
     .collect();
     let object = object_of(new);
-let own = namespace(new);
+    let own = namespace(new);
     if let [usual] = known[..]
         && old.is_null()
         && !["", usual].contains(&own)

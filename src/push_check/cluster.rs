@@ -90,7 +90,7 @@ impl Checker {
             }
         }
         let others = syncs.others.iter().map(|(_, object)| object);
-let here = syncs.all.iter().filter(|sync| sync.is_here);
+        let here = syncs.all.iter().filter(|sync| sync.is_here);
         lay_over(
             &mut before,
             &Vec::from_iter(
@@ -110,9 +110,13 @@ let here = syncs.all.iter().filter(|sync| sync.is_here);
     async fn with_references(&self, syncs: &Syncs) -> Inventory {
         let changed: Vec<_> = syncs
             .applied()
-            .filter(|applied| applied.sync.is_here && (applied.before != applied.after || applied.sync.is_live))
+            .filter(|applied| {
+                applied.sync.is_here && (applied.before != applied.after || applied.sync.is_live)
+            })
             .collect();
-        let objects = changed.iter().flat_map(|applied| decode(applied.after).objects);
+        let objects = changed
+            .iter()
+            .flat_map(|applied| decode(applied.after).objects);
         let required: BTreeSet<ObjectRef> = objects
             .flat_map(|object| {
                 let needs = preview::needs(&object).into_iter();
@@ -122,7 +126,11 @@ let here = syncs.all.iter().filter(|sync| sync.is_here);
                 }
                 needed
             })
-            .filter(|needed| syncs.find(needed).is_none_or(|applied| applied.before.is_null()))
+            .filter(|needed| {
+                syncs
+                    .find(needed)
+                    .is_none_or(|applied| applied.before.is_null())
+            })
             .collect();
         let with_pods = changed
             .iter()
@@ -260,7 +268,10 @@ let here = syncs.all.iter().filter(|sync| sync.is_here);
         let services = syncs
             .removed()
             .filter(|removed| removed.sync.is_here && kind(removed.before) == "Service");
-        new.extend(services.flat_map(|removed| preview::abandoned_clients(before, after, &removed.object())));
+        new.extend(
+            services
+                .flat_map(|removed| preview::abandoned_clients(before, after, &removed.object())),
+        );
         new
     }
 

@@ -198,8 +198,9 @@ impl Checker {
             if fate == Some(Fate::Recreated(Recreation::Replaced)) {
                 message.push_str(". With the options Force and Replace, each sync deletes it");
             }
-            let place =
-                cause.and_then(|cause| locate(diff, cause.index, &(cause.object(), FieldPath::default())));
+            let place = cause.and_then(|cause| {
+                locate(diff, cause.index, &(cause.object(), FieldPath::default()))
+            });
             report.add(
                 (CheckKind::Data, Severity::critical_if(is_unsaved)),
                 object,

@@ -150,7 +150,8 @@ impl Checker {
             return Vec::new();
         }
         let versions = self.versions(syncs).boxed().await;
-        let is_judged = |changed: &Changed<'_>| changed.before != changed.after || changed.sync.is_live;
+        let is_judged =
+            |changed: &Changed<'_>| changed.before != changed.after || changed.sync.is_live;
         let checks: Vec<_> = syncs
             .applied()
             .filter(is_judged)

@@ -74,8 +74,12 @@ impl Checker {
         let mut guarded = Vec::new();
         for deletion in deletions(diff, syncs) {
             let object = object_of(&deletion.manifest);
-let how = &deletion.how;
-let is_guarded = !deletion.is_elsewhere && self.last_guard.as_ref().is_some_and(|exclusions| !may_be_exempt(&deletion.manifest, exclusions));
+            let how = &deletion.how;
+            let is_guarded = !deletion.is_elsewhere
+                && self
+                    .last_guard
+                    .as_ref()
+                    .is_some_and(|exclusions| !may_be_exempt(&deletion.manifest, exclusions));
             let message = if is_guarded {
                 format!(
                     "{}: {how}. The guard held when the cluster was last read, and refuses that while the PV lacks Retain",

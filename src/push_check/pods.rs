@@ -50,8 +50,7 @@ impl Checker {
         if is_custom(change.after) && !change.sync.is_live {
             return Vec::new();
         }
-let Some(after) = pod_of(change.after)
-        else {
+        let Some(after) = pod_of(change.after) else {
             return Vec::new();
         };
         let within = namespace(change.after);
@@ -73,9 +72,14 @@ let Some(after) = pod_of(change.after)
         if has_sccs {
             results.push(self.scc(change, &mut trials, &grants, future).await);
         }
-let mut prerequisite = syncs.changed_in(within, &PREREQUISITES).map(|changed| changed.after).next();
-if has_sccs { prerequisite = prerequisite.or(grants.first().copied()); }
-let awaited = prerequisite.map(kind);
+        let mut prerequisite = syncs
+            .changed_in(within, &PREREQUISITES)
+            .map(|changed| changed.after)
+            .next();
+        if has_sccs {
+            prerequisite = prerequisite.or(grants.first().copied());
+        }
+        let awaited = prerequisite.map(kind);
         let on_server = match awaited.or(self.lacks_namespace(within).then_some("Namespace")) {
             Some(kind) => change.result(
                 CheckKind::PodDryRun,
@@ -103,7 +107,8 @@ let awaited = prerequisite.map(kind);
         if needs_own_rules {
             // An SCC fills in what Pod Security asks for, and a cluster may exempt a namespace.
             results.extend(pod_security::check(future, within, pods).map(|outcome| {
-                change.result(CheckKind::PodSecurity, outcome)
+                change
+                    .result(CheckKind::PodSecurity, outcome)
                     .certain_if(!has_sccs)
             }));
             results.extend(judge(CheckKind::LimitRanges, &ranges, &|ranges| {
@@ -111,7 +116,7 @@ let awaited = prerequisite.map(kind);
             }));
         }
         let quotas = self.all_of(Kind::Quota, within, syncs).await;
-let ranges = ranges.found().unwrap_or_default();
+        let ranges = ranges.found().unwrap_or_default();
         let room = judge(CheckKind::Quotas, &quotas, &|quotas| {
             quota::check(quotas, &ranges, self.with_counts(change).as_ref(), pods)
         });
@@ -124,7 +129,8 @@ let ranges = ranges.found().unwrap_or_default();
         results.extend(
             room.map(|result| result.certain_if(is_alone && !kind(change.after).ends_with("Job"))),
         );
-        let starts_pods = change.after["spec"]["replicas"] != 0 && change.after["spec"]["suspend"] != true;
+        let starts_pods =
+            change.after["spec"]["replicas"] != 0 && change.after["spec"]["suspend"] != true;
         results
             .into_iter()
             .map(|result| result.certain_if(starts_pods))
@@ -262,7 +268,8 @@ let ranges = ranges.found().unwrap_or_default();
     async fn all_of(&self, wanted: Kind, within: &str, syncs: &Syncs) -> Lookup<Vec<Value>> {
         let mut objects = self.inventory.objects_of_kind(wanted.as_str());
         objects.retain(|object| {
-            object.key.namespace == within && !syncs.removed().any(|removed| removed.object() == *object)
+            object.key.namespace == within
+                && !syncs.removed().any(|removed| removed.object() == *object)
         });
         let mut all = readable(
             &self.ctx,
@@ -279,7 +286,8 @@ let ranges = ranges.found().unwrap_or_default();
             .filter(|applied| applied.sync.is_here)
             .map(|changed| changed.after)
             .chain(syncs.others.iter().map(|(_, other)| other));
-        for manifest in declared.filter(|declared| kind(declared) == wanted.as_str() && namespace(declared) == within)
+        for manifest in declared
+            .filter(|declared| kind(declared) == wanted.as_str() && namespace(declared) == within)
         {
             all.entry(object_of(manifest))
                 .or_insert_with(|| manifest.clone())["spec"] = manifest["spec"].clone();

@@ -57,9 +57,9 @@ impl Checker {
         }
         let mut syncs = self.syncs_of(&diff).await;
         let is_synced = |object: &ObjectRef| {
-            app.resources
-                .iter()
-                .any(|resource| resource.sync == SyncStatus::Synced && is_rendered_as(&resource.reference(), object))
+            app.resources.iter().any(|resource| {
+                resource.sync == SyncStatus::Synced && is_rendered_as(&resource.reference(), object)
+            })
         };
         for sync in &mut syncs.all {
             let settled = sync.after.values().filter(|manifest| {

@@ -46,7 +46,9 @@ impl Checker {
                 message.contains(&format!("{key}: field not declared in schema"))
             })
         });
-        if let Some(unknown) = unknown && result.repair.is_none() && let Admission::Refused(reason) = &mut result.outcome
+        if let Some(unknown) = unknown
+            && result.repair.is_none()
+            && let Admission::Refused(reason) = &mut result.outcome
         {
             let meant = self
                 .schemas_of(change)

@@ -105,7 +105,7 @@ impl Reveal {
         destination: Destination,
     ) -> Change<Self> {
         let identity = &inventory.identity;
-let target = secret.target.clone();
+        let target = secret.target.clone();
         let tool = if identity.openshift.is_empty() {
             "kubectl"
         } else {

@@ -32,8 +32,8 @@ pub(crate) fn follow(ctx: &Ctx, tx: &mpsc::Sender<Update>) -> JoinSet<()> {
     let mut tasks = JoinSet::new();
     for (index, config) in ctx.config.argocd.iter().enumerate() {
         let ctx = ctx.clone();
-let config = config.clone();
-let tx = tx.clone();
+        let config = config.clone();
+        let tx = tx.clone();
         tasks.spawn(async move {
             send_connecting(&tx, SourceId::Argo(config.name.as_str().into())).await;
             match argo_settings(&ctx, &config).await {
@@ -49,8 +49,8 @@ let tx = tx.clone();
     }
     for config in &ctx.config.proxmox {
         let ctx = ctx.clone();
-let config = config.clone();
-let tx = tx.clone();
+        let config = config.clone();
+        let tx = tx.clone();
         let changed = ctx.guests_changed.subscribe();
         tasks.spawn(async move {
             send_connecting(&tx, SourceId::Proxmox(config.name.as_str().into())).await;

@@ -62,8 +62,10 @@ pub(crate) const DEMO_CHECKOUT_ONLY: &str =
 impl Globals {
     /// The temporary directory of `--demo`, which has its configuration file.
     pub(crate) fn demo_dir(&self) -> Option<&Path> {
-        if !self.demo { return None; }
-self.config.as_deref()?.parent()
+        if !self.demo {
+            return None;
+        }
+        self.config.as_deref()?.parent()
     }
 
     /// The settings that select the kubeconfig and its context.
@@ -174,7 +176,7 @@ impl Ctx {
     /// If the profile that `globals` names cannot be read.
     pub fn unconfigured(globals: Globals) -> Result<Self, ProfileError> {
         let config = Config::default();
-let paths = Paths::of_user();
+        let paths = Paths::of_user();
         Ok(Self {
             profile: profile(&globals, &config)?,
             globals,

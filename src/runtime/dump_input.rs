@@ -58,7 +58,7 @@ pub(super) fn with_progress<T>(path: &Path, read: impl FnOnce(&DumpProgress) -> 
             let mut wait = QUIET;
             while done.recv_timeout(wait) == Err(RecvTimeoutError::Timeout) {
                 let files = progress.files();
-let mib = progress.bytes() >> 20;
+                let mib = progress.bytes() >> 20;
                 let files = format!("{files} file{}", if files == 1 { "" } else { "s" });
                 write!(
                     io::stderr(),

@@ -65,7 +65,7 @@ pub(crate) fn of(ctx: &Ctx, inventory: &Inventory) -> IncidentLog {
     let (log, _) = stored
         .inspect_err(|err| tracing::warn!(%err, "the incidents' history cannot be read"))
         .unwrap_or_default();
-        log
+    log
 }
 
 /// Returns when the user last looked at a console, or else the time a day ago.
@@ -96,7 +96,7 @@ pub(crate) fn record_volumes(ctx: &Ctx, inventory: &mut Inventory, listed: Time)
         inventory.set_keeping(KeepingWatch::of(ctx).current);
     }
     let episodes = log.episodes.clone();
-let had_summary = log.summary.is_some();
+    let had_summary = log.summary.is_some();
     if log.follow_volumes(inventory, look) {
         let stored = lock.and_then(|_held| {
             if log.episodes != episodes {
@@ -139,7 +139,7 @@ fn read_summary(log: &Path) -> (Option<ClusterSummary>, bool) {
 /// Returns the log, and the lines of other versions.
 fn read(path: &Path) -> io::Result<(IncidentLog, Vec<String>)> {
     let mut log = IncidentLog::default();
-let mut others = Vec::new();
+    let mut others = Vec::new();
     let bytes = if path.is_file() {
         fs::read(path)?
     } else {
@@ -180,7 +180,7 @@ fn lock_file(path: &Path) -> io::Result<File> {
 
 fn lock_promptly(path: &Path) -> io::Result<File> {
     let file = lock_file(path)?;
-let deadline = Instant::now() + LOCK_PATIENCE;
+    let deadline = Instant::now() + LOCK_PATIENCE;
     loop {
         match file.try_lock() {
             Ok(()) => return Ok(file),
@@ -258,7 +258,7 @@ mod tests {
     fn log(seconds: impl Iterator<Item = i64>) -> IncidentLog {
         let episodes = seconds.map(|second| {
             let mut episode = Episode::default();
-let at = Time::from_second(second).unwrap();
+            let at = Time::from_second(second).unwrap();
             (episode.id, episode.noticed, episode.ended) = (second.to_string(), at, Some(at));
             episode
         });

@@ -43,7 +43,7 @@ pub(crate) fn choice_of(ctx: &Ctx) -> Keeping {
 /// Stores whether the guard holds, if an inventory has read that, and gives it what is stored then.
 pub(crate) fn remember_guard(inventory: &mut Inventory) {
     let keeping = inventory.keeping();
-let holds = Guard::of(inventory).is_holding();
+    let holds = Guard::of(inventory).is_holding();
     if let Some((file, holds)) = keeping.file.as_deref().zip(holds) {
         choice::remember_guard(file, holds);
         inventory.set_keeping(Keeping {
@@ -101,7 +101,7 @@ impl KeepingWatch {
         let mut differs = false;
         if let Some(file) = &current.file {
             let guard_held = choice::guard_held(file);
-let choice = choice::read(file);
+            let choice = choice::read(file);
             differs = choice != current.choice || guard_held != current.guard_held;
             (current.choice, current.guard_held) = (choice, guard_held);
         }

@@ -94,7 +94,7 @@ fn applies(ctx: &Ctx, section: &MonitoringConfig, context: &str) -> bool {
         return true;
     }
     let known = ctx.known_contexts();
-let mut names = section.contexts.iter();
+    let mut names = section.contexts.iter();
     names.any(|name| known.compare(name, context) == Likeness::Same)
 }
 

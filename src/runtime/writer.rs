@@ -116,8 +116,8 @@ impl WriteConnection {
 /// Returns the executor for a change that `who` has confirmed. Every change gets it here.
 pub fn executor(ctx: &Ctx, who: &str) -> Executor {
     let progress = journal::auto_progress(ctx);
-let journal = journal::of(ctx);
-let ctx = ctx.clone();
+    let journal = journal::of(ctx);
+    let ctx = ctx.clone();
     // Without a cluster, no server has named the user. `who` may still name the client of a request.
     let has_user = who.starts_with(|first| first != ' ');
     let who = if has_user {

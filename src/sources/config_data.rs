@@ -33,7 +33,11 @@ pub(crate) enum SecretAccess {
 
 impl SecretAccess {
     pub(crate) fn new(may_read_values: bool) -> Self {
-        if may_read_values {Self::Values(RandomState::new())} else {Self::NamesOnly}
+        if may_read_values {
+            Self::Values(RandomState::new())
+        } else {
+            Self::NamesOnly
+        }
     }
 
     pub(crate) const fn reads_values(&self) -> bool {
@@ -108,7 +112,11 @@ impl RawData {
         let is_blanked = self.is_blanked();
         let texts = self.data.iter().flatten().map(|(key, value)| {
             let text = printed(value);
-            if is_blanked {(key.into(), VALUE_MASK.into())} else {(key.into(), mask_config_value(key, &text).as_ref().into())}
+            if is_blanked {
+                (key.into(), VALUE_MASK.into())
+            } else {
+                (key.into(), mask_config_value(key, &text).as_ref().into())
+            }
         });
         let binary = self.binary_data.iter().flat_map(BTreeMap::keys);
         let binary = binary.map(|key| (key.into(), VALUE_MASK.into()));
@@ -150,10 +158,10 @@ fn address(key: &str, value: &str) -> Option<(Text, Option<u16>)> {
         _ if value.contains(char::is_whitespace) => return None,
         Some((_, rest)) => {
             let (authority, path) = rest.split_at(rest.find(['/', '?', ';']).unwrap_or(rest.len()));
-            if path.contains('@') { return None; }
-authority
-                .rsplit('@')
-                .next()?
+            if path.contains('@') {
+                return None;
+            }
+            authority.rsplit('@').next()?
         }
         None if HOST_KEYS.iter().any(|ending| key.ends_with(ending)) => value,
         None => return None,

@@ -53,8 +53,10 @@ pub(crate) async fn first_contact(
         None if err.is_timeout() => ContactError::TimedOut,
         None => ContactError::Transport(tls::root_cause(&err)),
     })?;
-    if !response.status().is_redirection() { return Ok(None); }
-let location = response.headers().get(LOCATION);
+    if !response.status().is_redirection() {
+        return Ok(None);
+    }
+    let location = response.headers().get(LOCATION);
     let target = location.and_then(|value| response.url().join(value.to_str().ok()?).ok());
     Ok(target.filter(|target| target.origin() != response.url().origin()))
 }

@@ -30,7 +30,11 @@ impl Default for RequestTimeout {
 impl RequestTimeout {
     /// Zero means no limit.
     pub(crate) fn new(limit: Duration) -> Self {
-        Self(if limit.is_zero() {UNLIMITED} else {limit.min(UNLIMITED)})
+        Self(if limit.is_zero() {
+            UNLIMITED
+        } else {
+            limit.min(UNLIMITED)
+        })
     }
 
     pub(crate) const fn get(self) -> Duration {

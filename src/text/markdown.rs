@@ -24,7 +24,7 @@ pub(crate) fn text(raw: &str) -> String {
             let c = line[at..].chars().next().unwrap_or(c);
             let next = at + c.len_utf8();
             let before = line[..at].chars().next_back();
-let after = line[next..].chars().next();
+            let after = line[next..].chars().next();
             match c {
                 '<' => out.push_str("&lt;"),
                 _ if marker == Some(at) || is_markup(before, c, after) => out.extend(['\\', c]),

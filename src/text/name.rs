@@ -27,7 +27,7 @@ pub(crate) fn fit_name(name: &str, cells: usize) -> String {
     if cells < MIN_CELLS {
         return fit_last(&name, cells);
     }
-let Some((path, last)) = name.rsplit_once('/') else {
+    let Some((path, last)) = name.rsplit_once('/') else {
         return fit_last(&name, cells);
     };
     let wanted = stem(last).map_or(width(last), |stem| width(stem) + width("-…") + SUFFIX);
@@ -42,11 +42,17 @@ fn fit_last(name: &str, cells: usize) -> String {
     if width(name) <= cells {
         return name.to_owned();
     }
-    if cells >= MIN_CELLS && let Some(stem) = stem(name) {
+    if cells >= MIN_CELLS
+        && let Some(stem) = stem(name)
+    {
         let left = cells.saturating_sub(width(stem) + width("-…"));
         let (head, suffix) = name.split_at(name.len() - left.clamp(MIN_SUFFIX, SUFFIX));
         let room = cells - suffix.len();
-        return if width(stem) < room {fit(head, room) + suffix} else {format!("{}…{suffix}", fit_middle(stem, room - 1))};
+        return if width(stem) < room {
+            fit(head, room) + suffix
+        } else {
+            format!("{}…{suffix}", fit_middle(stem, room - 1))
+        };
     }
     let is_domain = |domain: &str| {
         let top_level = domain.rsplit_once('.').map(|(_, label)| label);

@@ -13,7 +13,7 @@ pub(crate) fn nearest(wanted: &str, names: impl Iterator<Item = String>) -> Opti
 /// place. Names that differ only in a number are siblings, not typos.
 pub(crate) fn is_typo(a: &str, b: &str) -> bool {
     let a = letters(a);
-let b = letters(b);
+    let b = letters(b);
     let stem = |name: &str| name.replace(|c: char| c.is_ascii_digit(), "");
     let longest = a.len().max(b.len());
     a == b || stem(&a) != stem(&b) && longest - common(&a, &b) <= (longest / 4).min(2)

@@ -31,9 +31,11 @@ impl Seen {
         if inventory.keeping().choice != KeepChoice::Off {
             let bound = BoundVolumes::of(inventory);
             let to_keep = bound.to_keep.iter().map(|(pv, _)| *pv);
-let all = to_keep.chain(bound.to_note(inventory));
-pending.extend(all.map(|pv| pv.meta.uid.clone()));
-if inventory.keeping().guard_held { pending.extend(bound.to_mark().map(|pv| pv.meta.uid.clone())); }
+            let all = to_keep.chain(bound.to_note(inventory));
+            pending.extend(all.map(|pv| pv.meta.uid.clone()));
+            if inventory.keeping().guard_held {
+                pending.extend(bound.to_mark().map(|pv| pv.meta.uid.clone()));
+            }
         }
         Self {
             pending,

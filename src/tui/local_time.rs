@@ -36,7 +36,13 @@ impl App {
     pub(super) fn localize_journal(&self, records: &str) -> String {
         let lines = records.split_inclusive('\n');
         lines
-            .map(|line| if line.starts_with(' ') {line.to_owned()} else {convert(line, &self.zone, " %Z")})
+            .map(|line| {
+                if line.starts_with(' ') {
+                    line.to_owned()
+                } else {
+                    convert(line, &self.zone, " %Z")
+                }
+            })
             .collect()
     }
 }

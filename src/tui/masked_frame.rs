@@ -27,7 +27,7 @@ impl<'a> MaskedFrame<'a> {
         scanner.start_frame();
         let columns = usize::from(buffer.area.width).max(1);
         let mut text = String::new();
-let mut offsets = Vec::with_capacity(columns);
+        let mut offsets = Vec::with_capacity(columns);
         for row in buffer.content.chunks_mut(columns) {
             read(row, &mut text, &mut offsets);
             for secret in scanner.secrets(&text) {
@@ -47,7 +47,7 @@ fn read(row: &mut [Cell], text: &mut String, offsets: &mut Vec<usize>) {
     text.clear();
     offsets.clear();
     let mut offset = 0;
-let mut covered = 0;
+    let mut covered = 0;
     for cell in row {
         let is_typed = cell.modifier.contains(AS_TYPED);
         cell.modifier.remove(AS_TYPED);

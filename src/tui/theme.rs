@@ -256,7 +256,7 @@ impl Theme {
         }
         // unlike the named black and white, these do not change with bold or the terminal's palette
         let black = Color::Indexed(16);
-let white = Color::Indexed(231);
+        let white = Color::Indexed(231);
         bold.bg(colour)
             .fg(if is_dark(colour) { white } else { black })
     }
@@ -384,7 +384,7 @@ mod tests {
             0.2126 * linear(red) + 0.7152 * linear(green) + 0.0722 * linear(blue)
         };
         let first = luminance(first) + 0.05;
-let second = luminance(second) + 0.05;
+        let second = luminance(second) + 0.05;
         first.max(second) / first.min(second)
     }
 

@@ -110,8 +110,8 @@ impl TotalsJob {
     pub(super) fn compute(mut self) -> Totals {
         let began = Instant::now();
         let inventory = &self.inventory;
-let profile = &self.profile;
-let now = self.now;
+        let profile = &self.profile;
+        let now = self.now;
         let nodes = capacity::nodes(inventory, profile);
         self.backups.update(inventory, profile, now);
         let can_keep = inventory.keeping().file.is_some();

@@ -222,7 +222,7 @@ fn open_action_menu(app: &mut App) {
         && let Some(DetailLine::Past(id, ..)) = detail.lines(&app.source()).get(detail.cursor)
     {
         let id = *id;
-let object = detail.object.clone();
+        let object = detail.object.clone();
         action_menu::open_with_rollback(app, object, id);
         return;
     }

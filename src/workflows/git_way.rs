@@ -40,8 +40,8 @@ async fn look_up_one(fixer: &Fixer, inventory: &Inventory, way: &GitWay) -> GitL
         };
     }
     let mut places = Vec::new();
-let mut files = Vec::new();
-let mut failure = None;
+    let mut files = Vec::new();
+    let mut failure = None;
     for field in way.fields.iter().take(MAX_OBJECTS) {
         let found = fixer.locate(inventory, &field.object, &field.path).await;
         let place = match found {

@@ -92,7 +92,13 @@ impl Depth<'_> {
         let logs = reads.logs().chain(ready.iter().flatten()).chain(&wanted);
         let sampled = sampled_logs(input.inventory, namespace);
         let is_sampled = BTreeSet::from_iter(&sampled);
-        let needed = logs.map(|key| if is_sampled.contains(key) {(key, size.max(LogSize::Sample))} else {(key, size)});
+        let needed = logs.map(|key| {
+            if is_sampled.contains(key) {
+                (key, size.max(LogSize::Sample))
+            } else {
+                (key, size)
+            }
+        });
         let others = sampled.iter().map(|key| (key, LogSize::Sample));
         batch(needed.chain(others), &reads)
     }

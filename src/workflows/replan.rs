@@ -37,7 +37,7 @@ pub(crate) async fn refresh(
     if basis.is_empty() {
         return Ok(reader);
     }
-let Some(reader) = reader.as_ref() else {
+    let Some(reader) = reader.as_ref() else {
         return Ok(reader);
     };
     // the kubeconfig's current context may have changed
@@ -63,7 +63,7 @@ pub async fn plan_again(
     let basis = shown.basis(&inputs.inventory);
     let reader = refresh(ctx, reader, &mut inputs.inventory, basis).await?;
     let inventory = &inputs.inventory;
-let now = inputs.now;
+    let now = inputs.now;
     let mut current = shown.plan_again(&inputs)?;
     match &mut current {
         Work::Git(plan) if shown.is_push() => {

@@ -95,7 +95,7 @@ fn line_where_aliases_exceed(text: &str, limit: usize) -> Option<usize> {
     // The anchor of each open collection, and the total at its start.
     let mut open = Vec::new();
     let mut total = 0;
-let mut copied = 0;
+    let mut copied = 0;
     for (event, span) in Parser::new_from_str(text).map_while(Result::ok) {
         match event {
             Event::Scalar(value, _, anchor, _) => {
@@ -159,7 +159,7 @@ mod tests {
     fn aliases_that_expand_too_far_are_refused() {
         let copies = |bytes, count| {
             let value = "x".repeat(bytes);
-let aliases = "*a,".repeat(count);
+            let aliases = "*a,".repeat(count);
             format!("a: &a {value}\nb: [{aliases}]\n")
         };
         let level = |n: usize| format!("k{n}: &{n} [{}]\n", format!("*{} ,", n - 1).repeat(9));

@@ -55,8 +55,8 @@ pub(crate) fn documents(text: &str) -> (Vec<Value>, Option<Error>) {
 
 /// Like [`documents`], without the error.
 pub(crate) fn readable_documents(text: &str) -> Vec<Value> {
-let (readable, _) = documents(text);
-readable
+    let (readable, _) = documents(text);
+    readable
 }
 
 /// Like [`documents`], with the booleans of YAML 1.1. Argo CD and Kubernetes read `yes` and `off` so.

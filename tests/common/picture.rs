@@ -28,11 +28,11 @@ fn hex(colour: Color, default: &str) -> String {
 /// Draws a frame as SVG.
 pub fn svg(buffer: &Buffer) -> String {
     let cell_width = 8.4;
-let cell_height = 18.0;
+    let cell_height = 18.0;
     let area = buffer.area;
     let mut out = String::new();
     let width = f64::from(area.width) * cell_width + 16.0;
-let height = f64::from(area.height) * cell_height + 16.0;
+    let height = f64::from(area.height) * cell_height + 16.0;
     writeln!(out, "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {width:.0} {height:.0}\" font-family=\"DejaVu Sans Mono, monospace\" font-size=\"14\">").unwrap();
     writeln!(
         out,
@@ -50,7 +50,7 @@ let height = f64::from(area.height) * cell_height + 16.0;
                 x += 1;
             }
             let px = f64::from(start) * cell_width + 8.0;
-let py = f64::from(y) * cell_height + 8.0;
+            let py = f64::from(y) * cell_height + 8.0;
             let reversed = first.modifier.contains(Modifier::REVERSED);
             let (fg, bg) = if reversed {
                 (hex(first.bg, "#15171c"), hex(first.fg, "#d7dae0"))

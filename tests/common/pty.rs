@@ -118,7 +118,7 @@ fn has_menu_entry(text: &str, entry: &str) -> bool {
 /// synchronized output does.
 fn forward_whole_frames(mut reader: impl Read, output: &mpsc::Sender<Vec<u8>>) {
     let mut buffer = [0; 8192];
-let mut pending = Vec::new();
+    let mut pending = Vec::new();
     while let Ok(count @ 1..) = reader.read(&mut buffer) {
         pending.extend_from_slice(&buffer[..count]);
         let begin = memchr::memmem::rfind(&pending, b"\x1b[?2026h");
@@ -192,7 +192,7 @@ impl Screen {
         let mut buffer = Buffer::empty(Rect::new(0, 0, columns, rows));
         for at in buffer.area.positions() {
             let from = screen.cell(at.y, at.x).unwrap();
-let to = &mut buffer[at];
+            let to = &mut buffer[at];
             if from.has_contents() {
                 to.set_symbol(from.contents());
             }

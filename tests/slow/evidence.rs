@@ -445,7 +445,7 @@ fn a_missing_subject_has_no_evidence() {
 fn the_key_copies_what_the_command_prints() {
     const START: &str = "\u{1b}]52;c;";
     let dump = shop();
-let state = tempfile::tempdir().unwrap();
+    let state = tempfile::tempdir().unwrap();
     let mut screen = Screen::open(&["--dump", dump.path()], state.path());
     screen.wait("Incidents");
     screen.row("pods", "web-0");

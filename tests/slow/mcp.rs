@@ -73,7 +73,7 @@ fn data(text: &str) -> Vec<&str> {
 fn on_dump(options: &[&str]) -> (Client, TempDir) {
     let home = tempfile::tempdir().unwrap();
     let dump = home.path().join("dump");
-let logs = home.path().join("dump/logs/shop/web");
+    let logs = home.path().join("dump/logs/shop/web");
     let pod = json!({"apiVersion": "v1", "kind": "Pod",
         "metadata": {"name": "web", "namespace": "shop", "creationTimestamp": "2026-01-01T00:00:00Z"},
         "spec": {"containers": [{"name": "app", "image": "web:1"}]}});

@@ -144,13 +144,17 @@ async fn fix(args: &FixArgs, ctx: &Ctx, secrets: &SecretAccess) -> Result<Exit, 
     }
     let typed = subject::parse(ctx, &args.subject, args.object_name.as_deref())?;
     let runbooks = runbooks::of(ctx)?;
-let rules = ctx.rules()?;
+    let rules = ctx.rules()?;
     let mut snapshot =
         gather_for_diagnosis(&ctx.showing(HostReads::for_kind(&typed.kind)), secrets).await?;
     let fixer = Fixer::new(ctx, snapshot.reader(), args.repo.clone()).fetching(args.fetch);
     let object = subject::find(ctx, &mut snapshot, &typed).await?;
     let mut report = Report::new(object.clone());
-    let committed = if args.push && args.set.is_empty() {Box::pin(fixer.committed_class_patch(&snapshot.inventory, &object)).await} else {None};
+    let committed = if args.push && args.set.is_empty() {
+        Box::pin(fixer.committed_class_patch(&snapshot.inventory, &object)).await
+    } else {
+        None
+    };
     let is_resumed = committed.is_some();
     let prepared = match committed {
         Some(fix) => Ok(fix),
@@ -190,7 +194,10 @@ let rules = ctx.rules()?;
                 Err(err) => report.error = Some(format!("nothing was changed: {err}")),
             }
         }
-        let is_committed = report.result.as_ref().is_some_and(|result| result.commit.is_some());
+        let is_committed = report
+            .result
+            .as_ref()
+            .is_some_and(|result| result.commit.is_some());
         if args.push && (is_committed || is_resumed) {
             match change::make(ctx, &fixer, &gate, GitChange::Push, fix).await {
                 Ok(result) => report.push = Some(result.outcome),
@@ -201,7 +208,9 @@ let rules = ctx.rules()?;
             }
         }
     }
-    if let Some(plan) = recreation && let Some(Outcome::Done(_)) = &report.push {
+    if let Some(plan) = recreation
+        && let Some(Outcome::Done(_)) = &report.push
+    {
         match class::recreate(ctx, &snapshot, &rules, plan).await {
             Ok(text) => report.recreated = Some(text),
             Err(err) => report.error = Some(err.to_string()),
@@ -229,7 +238,7 @@ async fn prepare(
 ) -> Result<PreparedFix, NoPatch> {
     let proposal = if args.set.is_empty() {
         let rule = args.rule.as_deref();
-let repo = args.repo.as_deref();
+        let repo = args.repo.as_deref();
         let class = snapshot.inventory.classes.get(&object.key);
         let can_retain = object.kind == Kind::StorageClass.as_str()
             && class.is_some_and(|class| deletes_volumes(class) || is_left_forced(class));
@@ -242,7 +251,7 @@ let repo = args.repo.as_deref();
         }
     } else {
         let inventory = &snapshot.inventory;
-let replaced = args.replace.as_deref();
+        let replaced = args.replace.as_deref();
         let proposal = fixer.propose_assignments(inventory, object, &args.set, replaced);
         snapshot
             .wait_line()

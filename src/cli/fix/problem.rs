@@ -122,7 +122,11 @@ async fn findings(
         !name.is_empty() && *object.kind != *Kind::App.as_str() && !object.is_guest()
     });
     // The checkout of any other object need not have an Ansible inventory.
-    let repo = if object.is_guest() { repo.map(Path::to_path_buf) } else { None };
+    let repo = if object.is_guest() {
+        repo.map(Path::to_path_buf)
+    } else {
+        None
+    };
     let evaluating = evaluate_with_repo(
         ctx,
         inventory.clone(),
@@ -138,7 +142,11 @@ async fn findings(
     judgement
         .findings
         .retain(|finding| [object, &workload].contains(&&finding.object.object()));
-    let gaps = if judgement.not_judged.is_empty() {""} else {"; some rules were not checked, and `redbutton policy` says why"};
+    let gaps = if judgement.not_judged.is_empty() {
+        ""
+    } else {
+        "; some rules were not checked, and `redbutton policy` says why"
+    };
     let unread = inventory.read_record().summary();
     let unread = unread.map(|summary| format!(" in what was read ({summary})"));
     (judgement.findings, unread.unwrap_or_default() + gaps)

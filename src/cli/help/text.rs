@@ -41,7 +41,7 @@ fn overview(command: &Command) -> String {
 fn groups(command: &Command) -> Vec<String> {
     let styles = command.get_styles();
     let header = styles.get_header();
-let literal = styles.get_literal();
+    let literal = styles.get_literal();
     let describe = |sub: &Command| {
         let name = sub.get_name();
         let text = entry(&format!("  {name:13}"), &summary(sub));

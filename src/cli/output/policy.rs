@@ -60,7 +60,9 @@ fn groups(located: &Located) -> Vec<Vec<Row<'_>>> {
     for (nth, finding) in findings.filter(|(_, finding)| finding.suppressed.is_none()) {
         let row = (finding, located.sources.get(nth).and_then(Option::as_ref));
         match groups.last_mut() {
-            Some(group) if matches!(group[0], (first, _) if key(first) == key(finding)) => group.push(row),
+            Some(group) if matches!(group[0], (first, _) if key(first) == key(finding)) => {
+                group.push(row)
+            }
             _ => groups.push(vec![row]),
         }
     }
@@ -154,7 +156,7 @@ pub(crate) fn markdown(located: &Located) -> String {
         for (finding, source) in &group {
             let app = finding.owner.app.as_deref().unwrap_or_default();
             let mut object = finding.object.short();
-let evidence = quote(finding);
+            let evidence = quote(finding);
             if let Some(source) = source {
                 let _ = write!(object, " ({source})");
             }

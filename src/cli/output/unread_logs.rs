@@ -25,7 +25,7 @@ fn why(snapshot: &Snapshot, live: &str) -> String {
 /// Like [`of_ready`], and counts the logs whose older lines are missing.
 pub(crate) fn of(snapshot: &Snapshot, namespace: Option<&str>) -> Vec<Unchecked> {
     let logs = &snapshot.logs;
-let unread = of_ready(snapshot, namespace);
+    let unread = of_ready(snapshot, namespace);
     let selected = logs
         .iter()
         .filter(|(key, _)| namespace.is_none_or(|only| key.namespace == only));

@@ -24,7 +24,7 @@ pub(super) enum Output {
 pub(super) fn lines(pipe: Option<impl AsyncRead + Unpin>) -> impl Stream<Item = String> {
     futures::stream::unfold(pipe.map(BufReader::new), |reader| async move {
         let mut reader = reader?;
-let mut line = Vec::new();
+        let mut line = Vec::new();
         let mut limited = (&mut reader).take(MAX_LINE_BYTES);
         let count = limited.read_until(b'\n', &mut line).await.ok()?;
         (count > 0).then(|| (String::from_utf8_lossy(&line).into_owned(), Some(reader)))

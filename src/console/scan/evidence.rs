@@ -128,11 +128,17 @@ impl EvidenceCache {
         };
         let paced = ttl_of(LOG_PACE, self.log_reads.len() - idle);
         let idle_ttl = ttl_of(SAMPLE_PACE, idle);
-        let short = |key: &LogKey| if sampled.contains(key) {LogSize::Sample} else {LogSize::Tail};
+        let short = |key: &LogKey| {
+            if sampled.contains(key) {
+                LogSize::Sample
+            } else {
+                LogSize::Tail
+            }
+        };
         let mut outdated = Vec::new();
         self.log_reads.retain(|key, read| {
             let age = now.duration_since(read.at);
-let size = on_screen.get(key).copied();
+            let size = on_screen.get(key).copied();
             // A long log is kept only while it is on screen.
             let is_long = read.size > LogSize::Sample && age > TTL;
             // A sample does not show why its pod has failed since.
@@ -145,8 +151,8 @@ let size = on_screen.get(key).copied();
             };
             let run = Run::of(pod, &key.container);
             let grows = !key.previous && run.is_running;
-let restarted = run != read.run;
-let failed = read.has_failed;
+            let restarted = run != read.run;
+            let failed = read.has_failed;
             let ttl = match size {
                 Some(_) => TTL,
                 None if worst.contains(key) && (restarted || failed) => TTL,
@@ -295,7 +301,7 @@ mod tests {
             ..Needs::default()
         };
         let mut evidence = EvidenceCache::default();
-let start = Instant::now();
+        let start = Instant::now();
         // Returns whether the log was read, and whether there is one afterwards.
         let mut round = |seconds, uid: &str, restarts: i32, works: bool| {
             let status = json!({"containerStatuses": [{"name": "app", "restartCount": restarts}]});
@@ -338,7 +344,7 @@ let start = Instant::now();
             .details
             .push(DetailKey::ConfigMap(Key::new("shop", "web")));
         let mut evidence = EvidenceCache::default();
-let start = Instant::now();
+        let start = Instant::now();
         let reads = [(0, 1), (5, 1), (10, 2), (15, 2)].map(|(seconds, day)| {
             let operation =
                 json!({"phase": "Succeeded", "finishedAt": format!("2026-01-0{day}T00:00:00Z")});
@@ -356,13 +362,13 @@ let start = Instant::now();
     #[test]
     fn a_log_is_read_whole_on_screen_and_dropped_afterwards() {
         let mut inventory = Inventory::new();
-let mut pod = Pod::default();
+        let mut pod = Pod::default();
         pod.meta.key = Key::new("shop", "web");
         let log = LogKey::of(&pod.meta.key, &"app".into(), false);
         let config = DetailKey::ConfigMap(pod.meta.key.clone());
         inventory.put(Object::Pod(pod.into()));
         let mut evidence = EvidenceCache::default();
-let start = Instant::now();
+        let start = Instant::now();
         let mut round = |needs: &Needs, seconds| {
             let now = start + Duration::from_secs(seconds);
             let Batch { logs, details } = evidence.next_batch(&inventory, needs, now);
@@ -407,7 +413,7 @@ let start = Instant::now();
     #[test]
     fn the_logs_of_ready_pods_are_read_at_a_fixed_rate_and_dropped_when_a_pod_fails() {
         let mut inventory = Inventory::new();
-let mut needs = Needs::default();
+        let mut needs = Needs::default();
         for number in 0..100 {
             let mut pod = Pod::default();
             pod.meta.key = Key::new("shop", &format!("web{number}"));
@@ -416,7 +422,7 @@ let mut needs = Needs::default();
             inventory.put(Object::Pod(pod.into()));
         }
         let mut evidence = EvidenceCache::default();
-let start = Instant::now();
+        let start = Instant::now();
         let mut round = |needs: &Needs, seconds| {
             let now = start + Duration::from_secs(seconds);
             let asked = evidence.next_batch(&inventory, needs, now).logs;

@@ -102,11 +102,11 @@ impl Scanner {
         // If the task fails, only the logs remain: those of a dump cannot be read again.
         let spare = Self::new(self.evidence.logs.clone());
         let mut scanner = std::mem::replace(self, spare);
-let request = request.clone();
+        let request = request.clone();
         let mut thread = std::mem::take(&mut scanner.thread);
         let done = thread.run(move || {
             let started = cpu_time();
-let allowance = scanner.allowance(&request.inventory);
+            let allowance = scanner.allowance(&request.inventory);
             let slice = allowance.map(|time| Slice::new(time, cpu_time));
             let case = DiagnosisInput {
                 inventory: &request.inventory,
@@ -232,7 +232,7 @@ let allowance = scanner.allowance(&request.inventory);
 fn add_unlisted(scan: &mut Scan, input: &DiagnosisInput<'_>, objects: Vec<Object>) {
     for object in objects {
         let subject = object.reference();
-let mut inventory = input.inventory.clone();
+        let mut inventory = input.inventory.clone();
         inventory.put(object);
         let input = DiagnosisInput {
             inventory: &inventory,
@@ -312,13 +312,13 @@ pub(super) async fn run_scan(
     }
     let (mut scan, mut took) = scanner.scan(&request).await;
     let is_first = scanner.credited.is_none();
-let began = Instant::now();
+    let began = Instant::now();
     let goes_on = |round: usize| round < ROUNDS || is_first && began.elapsed() < FIRST_SCAN_TIME;
     for round in 0.. {
         let Some(reader) = reader.as_ref() else {
             break;
         };
-if !goes_on(round) {
+        if !goes_on(round) {
             break;
         }
         let pause = scanner.share.pause_after(took);

@@ -31,8 +31,10 @@ struct TraceKey {
 
 impl TraceKey {
     fn of(inventory: &Inventory, found: &Conclusion) -> Option<Self> {
-        if !found.fault || found.is_brief { return None; }
-let cause = found.first()?;
+        if !found.fault || found.is_brief {
+            return None;
+        }
+        let cause = found.first()?;
         let apps = applications_of(inventory, found, cause);
         let apps = apps.iter().filter_map(|app| inventory.apps.get(&app.key));
         // An Application that cannot be rendered has no revision, only its error.

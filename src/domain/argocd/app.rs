@@ -155,7 +155,10 @@ const SHORT_COMMIT_LEN: usize = 7;
 pub fn short_revision(revision: &str) -> String {
     let parts = revision.split(',').map(|part| {
         let is_commit = part.bytes().all(|byte| byte.is_ascii_hexdigit());
-match part.get(..SHORT_COMMIT_LEN) { Some(short) if is_commit => short, _ => part, }
+        match part.get(..SHORT_COMMIT_LEN) {
+            Some(short) if is_commit => short,
+            _ => part,
+        }
     });
     parts.collect::<Vec<_>>().join(",")
 }

@@ -49,7 +49,11 @@ impl<'a> DeclaredApp<'a> {
 
     /// Empty if the checkout does not decide it.
     pub(crate) fn name(&self) -> &str {
-        if self.is_generated() {text(&self.manifest["metadata"]["name"])} else {&self.by.name}
+        if self.is_generated() {
+            text(&self.manifest["metadata"]["name"])
+        } else {
+            &self.by.name
+        }
     }
 
     /// The namespace of its destination.

@@ -87,7 +87,7 @@ impl FieldPath {
     /// Returns every scalar and empty collection in a value, with its path.
     pub(crate) fn leaves(root: &Value) -> Vec<(Self, &Value)> {
         let mut found = Vec::new();
-let mut pending = vec![(Self::default(), root)];
+        let mut pending = vec![(Self::default(), root)];
         while let Some((path, value)) = pending.pop() {
             let below = |step| Self([&path.0[..], &[step]].concat());
             match value {

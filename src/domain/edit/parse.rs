@@ -50,7 +50,11 @@ fn bracketed(text: &str) -> Option<(PathStep, &str)> {
         quoted(&text[key.len() + 1..]).map(|(value, rest)| (value.into(), rest))?
     } else {
         // A name is a string even if it is all digits; a port is a number.
-        let number = if key == "name" { None } else { value.parse::<i64>().ok() };
+        let number = if key == "name" {
+            None
+        } else {
+            value.parse::<i64>().ok()
+        };
         (number.map_or_else(|| value.into(), Value::from), rest)
     };
     let key = (!key.is_empty()).then(|| key.into())?;

@@ -3,8 +3,10 @@
 /// Returns `text` with the last `old` of every `within` replaced by `new`, or `None` if it has no
 /// `within`. A part of a longer word does not count, and neither does text that is replaced already.
 pub(crate) fn replace_within(text: &str, within: &str, old: &str, new: &str) -> Option<String> {
-    if within.is_empty() { return None; }
-let (head, tail) = within.rsplit_once(old)?;
+    if within.is_empty() {
+        return None;
+    }
+    let (head, tail) = within.rsplit_once(old)?;
     let replacement = format!("{head}{new}{tail}");
     let is_replaced = |at: usize| {
         let mut offsets = replacement.match_indices(within);
@@ -15,7 +17,7 @@ let (head, tail) = within.rsplit_once(old)?;
             })
     };
     let mut result = String::new();
-let mut copied = 0;
+    let mut copied = 0;
     for (at, _) in text.match_indices(within) {
         let end = at + within.len();
         if !splits_word(text, at) && !splits_word(text, end) && !is_replaced(at) {

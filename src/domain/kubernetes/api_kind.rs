@@ -183,7 +183,7 @@ impl ApiKind {
     pub(crate) fn path(&self, namespace: &str) -> String {
         let root = if self.group.is_empty() { "api" } else { "apis" };
         let version = self.api_version();
-let plural = &self.plural;
+        let plural = &self.plural;
         if self.namespaced && !namespace.is_empty() {
             format!("/{root}/{version}/namespaces/{namespace}/{plural}")
         } else {

@@ -78,7 +78,11 @@ impl Vm {
             .filter(|condition| matches!(&*condition.kind, "Ready" | "Synchronized"))
             .map(|condition| condition.since);
         let since = changes.fold(self.meta.created, Ord::max).time();
-        if may_pass && !conditions.holds("Failure") { since } else { None }
+        if may_pass && !conditions.holds("Failure") {
+            since
+        } else {
+            None
+        }
     }
 
     /// Its printable status, and whether it must be restarted.
@@ -97,7 +101,11 @@ impl Vm {
     /// Returns the `RestartRequired` condition while it holds: the VMI still has the old spec.
     pub(crate) fn restart_required(&self) -> Option<&Condition> {
         let conditions = self.conditions.as_slice();
-        if conditions.holds("RestartRequired") { conditions.condition("RestartRequired") } else { None }
+        if conditions.holds("RestartRequired") {
+            conditions.condition("RestartRequired")
+        } else {
+            None
+        }
     }
 }
 

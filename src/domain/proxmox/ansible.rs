@@ -188,7 +188,7 @@ impl GuestSource {
             Some(entry) => {
                 let other_id = entry.other_id.map(|id| format!(", but with VMID {id}"));
                 let matched_by = entry.matched_by;
-let other_id = other_id.unwrap_or_default();
+                let other_id = other_id.unwrap_or_default();
                 format!(
                     "{} in {} (same {matched_by}{other_id})",
                     entry.host, entry.at

@@ -142,7 +142,11 @@ impl PveTask {
     pub(crate) fn summarize_errors(errors: &[&str]) -> Text {
         let lines = errors.iter().copied();
         let failures: Vec<&str> = lines.filter(|line| failed_guest(line).is_some()).collect();
-        if failures.is_empty() {errors.first().copied().unwrap_or_default().into()} else {failures.join("\n").into()}
+        if failures.is_empty() {
+            errors.first().copied().unwrap_or_default().into()
+        } else {
+            failures.join("\n").into()
+        }
     }
 
     /// Why this backup failed for a guest, if that is known.
@@ -151,8 +155,8 @@ impl PveTask {
         let mut lines = self.error.lines();
         match lines.find(|line| failed_guest(line) == Some(&id)) {
             Some(line) => {
-            let (_, errors) = line.split_once(" failed - ")?;
-            errors.split(ALSO_FAILED).next()
+                let (_, errors) = line.split_once(" failed - ")?;
+                errors.split(ALSO_FAILED).next()
             }
             None => (*self.about == *id).then(|| self.failure_reason()),
         }

@@ -72,7 +72,7 @@ impl Fill {
     /// Such as `94 % full: 434 Gi of 460 Gi`.
     pub(crate) fn describe(self) -> String {
         let used = bytes(self.used);
-let total = bytes(self.total);
+        let total = bytes(self.total);
         format!("{}: {used} of {total}", self.percent_full())
     }
 }

@@ -97,7 +97,7 @@ fn backup_errors(lines: &[&str]) -> Text {
         words.nth(1)
     });
     let mut errors = Vec::new();
-let mut guest_start = 0;
+    let mut guest_start = 0;
     for (at, line) in lines.iter().enumerate() {
         if line.starts_with("INFO: Starting Backup of VM ") {
             guest_start = at;
@@ -105,13 +105,24 @@ let mut guest_start = 0;
         let Some(error) = line.strip_prefix("ERROR: ") else {
             continue;
         };
-let guest_error = if error.starts_with("Backup of VM ") { error.split_once(" failed - ") } else { None };
-let Some((guest, reason)) = guest_error else {
+        let guest_error = if error.starts_with("Backup of VM ") {
+            error.split_once(" failed - ")
+        } else {
+            None
+        };
+        let Some((guest, reason)) = guest_error else {
             errors.push(error.to_owned());
             continue;
         };
-        let cause = if has_any(reason, &RELAYED) {relayed_cause(&lines[guest_start..at]).unwrap_or(reason)} else {reason};
-let target = match storage { Some(name) if has_any(cause, &SYSTEM_ERRORS) => format!("{TARGET}{name})"), _ => String::new(), };
+        let cause = if has_any(reason, &RELAYED) {
+            relayed_cause(&lines[guest_start..at]).unwrap_or(reason)
+        } else {
+            reason
+        };
+        let target = match storage {
+            Some(name) if has_any(cause, &SYSTEM_ERRORS) => format!("{TARGET}{name})"),
+            _ => String::new(),
+        };
         errors.push(format!("{guest} failed - {cause}{target}"));
         guest_start = at;
     }

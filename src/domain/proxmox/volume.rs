@@ -89,7 +89,8 @@ impl GuestVolume {
 
     fn parse(key: &str, value: &str) -> Option<Self> {
         let options = || value.trim().split(',');
-        let option = |name: &str| options().find_map(|entry| entry.strip_prefix(name)?.strip_prefix('='));
+        let option =
+            |name: &str| options().find_map(|entry| entry.strip_prefix(name)?.strip_prefix('='));
         let id = options().find(|entry| !entry.contains('='));
         let id = id.or_else(|| option("volume")).or_else(|| option("file"))?;
         let backup = option("backup").map(is_true);

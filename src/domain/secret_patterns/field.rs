@@ -101,7 +101,7 @@ impl Field {
         let normal = normalize(name);
         let mut words = normal.rsplit('_');
         let last = words.next().unwrap_or_default();
-let previous = words.next().unwrap_or_default();
+        let previous = words.next().unwrap_or_default();
         let value = Sensitivity::of(name);
         let is_mention = normal.starts_with("EXISTING")
             || has_word(MENTIONS, previous)

@@ -60,7 +60,7 @@ impl Sensitivity {
             .skip_while(|word| has_word(ENCODINGS, word) || word.parse::<u8>().is_ok())
             .map(|word| word.trim_end_matches(|c: char| c.is_ascii_digit()));
         let last = words.next().unwrap_or_default();
-let previous = words.next().unwrap_or_default();
+        let previous = words.next().unwrap_or_default();
         let is_variable = !name.contains(char::is_lowercase);
         let is_secret = match last {
             _ if has_word(LOCATIONS, last) || previous == "PUBLIC" => return Self::Plain,
@@ -188,7 +188,11 @@ pub(crate) fn looks_generated(value: &str) -> bool {
         let upper = count(u8::is_ascii_uppercase);
         let lower = count(u8::is_ascii_lowercase);
         let is_mixed = upper > 0 && lower > 0;
-        let shortest = if is_mixed || part.len() == value.len() {SHORTEST} else {16};
+        let shortest = if is_mixed || part.len() == value.len() {
+            SHORTEST
+        } else {
+            16
+        };
         match count(u8::is_ascii_digit) {
             0 => part.len() >= 16 && is_mixed && upper * 3 > part.len(),
             _ => part.len() >= shortest && upper + lower > 0,

@@ -138,8 +138,12 @@ impl FromStr for Template {
             literal.push_str(before);
             rest = after;
             // `${HOME}` belongs to a shell, and `{{end}}` to a Go template
-            let name = if literal.ends_with(['$', '{']) { None } else { name_at(after) };
-match name {
+            let name = if literal.ends_with(['$', '{']) {
+                None
+            } else {
+                name_at(after)
+            };
+            match name {
                 Some(_) if literal.ends_with('\\') => {
                     literal.pop();
                     literal.push('{');

@@ -153,14 +153,17 @@ impl Host {
     /// Returns the name that tells what a variable means: without that of the host's own dictionary.
     pub(super) fn key_of<'v>(&self, variable: &'v Variable) -> &'v str {
         let dictionary = self.dictionary.as_deref();
-        let key = dictionary.and_then(|prefix| variable.name.strip_prefix(prefix)?.strip_prefix('.'));
+        let key =
+            dictionary.and_then(|prefix| variable.name.strip_prefix(prefix)?.strip_prefix('.'));
         key.unwrap_or(&variable.name)
     }
 
     /// Returns the value of a variable. Of Jinja, only `{{ other }}` is evaluated.
     pub(super) fn text_of(&self, variable: &Variable) -> Option<String> {
         let text = scalar(&variable.value)?;
-        let reference = text.strip_prefix("{{").and_then(|rest| rest.strip_suffix("}}"));
+        let reference = text
+            .strip_prefix("{{")
+            .and_then(|rest| rest.strip_suffix("}}"));
         let mut variables = self.variables.iter().map(|(_, other)| other);
         let other = reference.and_then(|name| variables.find(|other| other.name == name.trim()));
         other.map_or(Some(text), |other| scalar(&other.value))

@@ -19,7 +19,7 @@ pub(super) struct IniError {
 /// Adds the hosts and groups of a file to an inventory.
 pub(super) fn read(file: &Rc<File>, inventory: &mut Inventory) -> Result<(), IniError> {
     let mut group = "ungrouped";
-let mut section = "hosts";
+    let mut section = "hosts";
     for (line, text) in (1..).zip(file.text.lines().map(str::trim)) {
         if text.is_empty() || text.starts_with(['#', ';']) {
             continue;

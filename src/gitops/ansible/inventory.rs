@@ -97,7 +97,7 @@ impl Inventory {
 
     fn with_ancestors<'a>(&'a self, groups: impl Iterator<Item = &'a String>) -> BTreeSet<String> {
         let mut pending = Vec::from_iter(groups);
-let mut found = BTreeSet::new();
+        let mut found = BTreeSet::new();
         while let Some(group) = pending.pop() {
             if found.insert(group.clone()) {
                 pending.extend(self.parents.get(group).into_iter().flatten());
@@ -116,14 +116,18 @@ let mut found = BTreeSet::new();
         layers.push([listing.variables.clone(), reader.of("host_vars", name)].concat());
         let mut winners: BTreeMap<&String, (usize, &Variable)> = BTreeMap::new();
         for (level, layer) in layers.iter().enumerate() {
-            winners.extend(layer.iter().map(|variable| (&variable.name, (level, variable))));
+            winners.extend(
+                layer
+                    .iter()
+                    .map(|variable| (&variable.name, (level, variable))),
+            );
         }
         let variables = winners.into_values().flat_map(|(level, variable)| {
             let leaves = variable.flattened().into_iter();
             leaves.map(move |leaf| (level, leaf))
         });
         let at = listing.at.clone();
-let own_level = layers.len() - 1;
+        let own_level = layers.len() - 1;
         let mut host = Host::new(name.into(), at, groups, variables.collect(), own_level);
         host.files = listing.files.union(&self.group_files).cloned().collect();
         host.is_also_group = matches!(name, "all" | "ungrouped")
@@ -140,7 +144,7 @@ fn expand(names: &str) -> Vec<String> {
         let (range, after) = rest.split_once(']')?;
         let (first, last) = range.split_once(':')?;
         let numbers = first.parse::<u32>().ok()?..=last.parse().ok()?;
-let width = first.len();
+        let width = first.len();
         let names = numbers.map(|number| format!("{before}{number:0width$}{after}"));
         Some(names.take(MAX_RANGE).collect::<Vec<_>>())
     };

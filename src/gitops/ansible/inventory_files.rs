@@ -91,7 +91,11 @@ impl Inventory {
         }
         if text.starts_with("#!") || extension(&file.name) == "py" {
             // Ansible calls an inventory script with this option.
-            return if text.contains("--list") {Err("it is an inventory script, which is not run".into())} else {Ok(false)};
+            return if text.contains("--list") {
+                Err("it is an inventory script, which is not run".into())
+            } else {
+                Ok(false)
+            };
         }
         let is_ini = matches!(extension(&file.name), "" | "ini");
         match file.document() {

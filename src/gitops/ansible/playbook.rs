@@ -135,7 +135,9 @@ impl Playbook {
         let mentioning = mentions
             .filter(|(identity, _)| identity.likeness(guest).is_some())
             .map(|(_, at)| (Reference::Mention, at));
-        selecting.chain(mentioning).min_by(|(a, _), (b, _)| a.cmp(b))
+        selecting
+            .chain(mentioning)
+            .min_by(|(a, _), (b, _)| a.cmp(b))
     }
 }
 
@@ -170,6 +172,8 @@ fn select(pattern: &str, host: &Host) -> Option<Reference> {
     let with_sign = |sign| terms().filter_map(move |term| term.strip_prefix::<char>(sign));
     let is_ruled_out = with_sign('!').any(|excluded| term(excluded).is_some())
         || with_sign('&').any(|required| term(required).is_none());
-    if is_ruled_out { return None; }
-terms().filter_map(term).min()
+    if is_ruled_out {
+        return None;
+    }
+    terms().filter_map(term).min()
 }

@@ -57,7 +57,7 @@ pub(crate) fn runs(
 ) -> Result<Vec<PlaybookRun>, NoRun> {
     let projects = Projects::read(checkouts, guests)?;
     let mut runs = Vec::new();
-let mut obstacle = None;
+    let mut obstacle = None;
     for (host, likeness) in projects.hosts_of(guest) {
         match runs_for(&projects, guest, host, host.entry(guest, likeness)) {
             Ok(found) => runs.extend(found),
@@ -97,7 +97,7 @@ fn runs_for(
     entry: InventoryEntry,
 ) -> Result<Vec<PlaybookRun>, NoRun> {
     let name = entry.host.clone();
-let at = entry.at.clone();
+    let at = entry.at.clone();
     if let Some(id) = entry.other_id {
         return Err(NoRun::OtherId { host: name, at, id });
     }
@@ -110,12 +110,16 @@ let at = entry.at.clone();
         .collect();
     selecting.compact_sort_by_key(|((reference, _), _)| reference.clone());
     let mut checkouts = projects.checkouts.iter();
-    let files = if selecting.is_empty() { None } else { checkouts.find(|files| files.root() == at.checkout) };
-let Some(files) = files else {
+    let files = if selecting.is_empty() {
+        None
+    } else {
+        checkouts.find(|files| files.root() == at.checkout)
+    };
+    let Some(files) = files else {
         return Err(NoRun::NoPlaybook { host: name, at });
     };
     let mut runs = Vec::new();
-let mut digests = BTreeMap::new();
+    let mut digests = BTreeMap::new();
     for ((reference, skipped), playbook) in selecting {
         let directory = directory(files, &playbook.file.name, &at.file);
         let inputs = digests.entry(directory.clone());
@@ -163,7 +167,7 @@ fn describe(reference: &Reference) -> String {
 /// Returns the directory of the nearest `ansible.cfg`, or else the one that has both files below it.
 fn directory(files: &Files, playbook: &str, inventory: &str) -> PathBuf {
     let playbook = Path::new(playbook);
-let inventory = Path::new(inventory);
+    let inventory = Path::new(inventory);
     let mut above = playbook
         .ancestors()
         .skip(1)

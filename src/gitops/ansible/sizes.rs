@@ -95,7 +95,7 @@ fn named<'a>(host: &'a Host, kind: GuestKind, choice: &'a Variable) -> Vec<Candi
     let in_table = |(_, variable): &'a (usize, Variable)| {
         let (table, field) = variable.name.split_once(&entry)?;
         let candidate = size(host, variable, field)?;
-applies_to(&format!("{table}.{field}"), kind).then_some(candidate)
+        applies_to(&format!("{table}.{field}"), kind).then_some(candidate)
     };
     let found: Vec<_> = host.variables.iter().filter_map(in_table).collect();
     if !found.is_empty() {

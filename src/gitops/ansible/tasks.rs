@@ -18,7 +18,7 @@ use crate::domain::{
 /// Returns a playbook with the files and the roles that it names, and those that they name.
 pub(super) fn task_files(files: &Files, playbook: &Playbook) -> Vec<Rc<File>> {
     let mut found = vec![playbook.file.clone()];
-let mut next = 0;
+    let mut next = 0;
     while let Some(file) = found.get(next) {
         let mut names = named_files(files, file);
         names.retain(|name| found.iter().all(|known| known.name != *name));

@@ -11,7 +11,22 @@ use super::{
     sets,
     tree::Tree,
 };
-use crate::{domain::{declared::{Declared, manifest::is_application, repo_path::is_within}, edit::{EditOp, FieldEdit}, json::name, repo_path::{file_name, parent}}, gitops::{kustomize, repository::checkouts::Checkouts, source::{application::AppSource, defects::{Defect, defect_in}}}};
+use crate::{
+    domain::{
+        declared::{Declared, manifest::is_application, repo_path::is_within},
+        edit::{EditOp, FieldEdit},
+        json::name,
+        repo_path::{file_name, parent},
+    },
+    gitops::{
+        kustomize,
+        repository::checkouts::Checkouts,
+        source::{
+            application::AppSource,
+            defects::{Defect, defect_in},
+        },
+    },
+};
 
 /// Limits charts that render ever new Applications.
 const MAX_APPS: usize = 2000;

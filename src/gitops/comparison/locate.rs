@@ -5,7 +5,29 @@ use super::{
     declared,
     walk::RepoDiff,
 };
-use crate::{domain::{BeforeAfter, ObjectRef, Side, declared::{manifest::{kind, namespace, object_of}, repo_path::is_within}, edit::FieldPath, json::name, repo_path::parent}, gitops::{deployed::line_in_template, kustomize, manifests::{is_manifest_file, place_of}, source::{application::AppSource, rendering::BuildOption, target::without_hash, traced::{Traced, read_objects}}}};
+use crate::{
+    domain::{
+        BeforeAfter, ObjectRef, Side,
+        declared::{
+            manifest::{kind, namespace, object_of},
+            repo_path::is_within,
+        },
+        edit::FieldPath,
+        json::name,
+        repo_path::parent,
+    },
+    gitops::{
+        deployed::line_in_template,
+        kustomize,
+        manifests::{is_manifest_file, place_of},
+        source::{
+            application::AppSource,
+            rendering::BuildOption,
+            target::without_hash,
+            traced::{Traced, read_objects},
+        },
+    },
+};
 use serde_json::Value;
 use std::collections::BTreeSet;
 
@@ -43,13 +65,15 @@ impl RepoDiff {
                 let written = || {
                     tree.applications()
                         .iter()
-                        .find(|listed| listed.kind() == kind(app.manifest()) && listed.name == app.name())
+                        .find(|listed| {
+                            listed.kind() == kind(app.manifest()) && listed.name == app.name()
+                        })
                         .map(|listed| &listed.path)
                 };
                 let draft = tree.draft();
-let file = Some(&app.file)
-                        .filter(|file| !file.is_empty())
-                        .or_else(written)?;
+                let file = Some(&app.file)
+                    .filter(|file| !file.is_empty())
+                    .or_else(written)?;
                 let objects = read_objects(&draft, file).ok()?;
                 let own = objects
                     .iter()

@@ -10,7 +10,30 @@ use super::{
     overrides, revisions, sets,
     tree::Tree,
 };
-use crate::{domain::{declared::{manifest::{destination_namespace, is_custom, kind, namespace, object_of}, repo_path::{is_within, join}}, edit::FieldPath, fate::{ObjectOptions, Role}, json::{items, name, text}, repo_path::file_name}, gitops::{error::SourceError, kustomize::Inputs, origin::{self, Origin}, outline::unlisted, repository::checkouts::Checkouts, source::{application::AppSource, defects::{Defect, defect_in, syntax_error_in}, rendering::Build}}};
+use crate::{
+    domain::{
+        declared::{
+            manifest::{destination_namespace, is_custom, kind, namespace, object_of},
+            repo_path::{is_within, join},
+        },
+        edit::FieldPath,
+        fate::{ObjectOptions, Role},
+        json::{items, name, text},
+        repo_path::file_name,
+    },
+    gitops::{
+        error::SourceError,
+        kustomize::Inputs,
+        origin::{self, Origin},
+        outline::unlisted,
+        repository::checkouts::Checkouts,
+        source::{
+            application::AppSource,
+            defects::{Defect, defect_in, syntax_error_in},
+            rendering::Build,
+        },
+    },
+};
 
 pub(super) struct TreeRenderer<'a> {
     pub tree: &'a Tree,
@@ -325,7 +348,9 @@ fn values_files(source: &AppSource, dir: Option<&str>) -> Vec<String> {
         .chain(parameters)
         .filter_map(|path| {
             let path = match text(path).strip_prefix('$') {
-                Some(borrowed) => borrowed.split_once('/').and_then(|(_, path)| join("", path)),
+                Some(borrowed) => borrowed
+                    .split_once('/')
+                    .and_then(|(_, path)| join("", path)),
                 None if text(path).starts_with('/') => dir.and(join("", text(path))),
                 None => join(dir?, text(path)),
             }?;
@@ -345,8 +370,11 @@ fn parse_modes(value: &mut Value) {
         Value::Array(items) => items.iter_mut().for_each(parse_modes),
         Value::Object(fields) => {
             for (key, field) in fields {
-                let digits = if key == "defaultMode" || key == "mode" { text(field)
-                    .strip_prefix('0') } else { None };
+                let digits = if key == "defaultMode" || key == "mode" {
+                    text(field).strip_prefix('0')
+                } else {
+                    None
+                };
                 match digits.and_then(|digits| u32::from_str_radix(digits, 8).ok()) {
                     Some(mode) => *field = mode.into(),
                     None => parse_modes(field),

@@ -7,7 +7,21 @@ use super::{
     branch::Branch,
     tree::Tree,
 };
-use crate::{domain::{declared::{Documents, application_set::{Generated, generate, git_generators, parameter_files}, manifest::namespace}, edit::FieldPath, fate::APP_FINALIZER, json::{name, text}, repo_path::parent}, gitops::source::{application::AppSource, rendering::Build}, yaml};
+use crate::{
+    domain::{
+        declared::{
+            Documents,
+            application_set::{Generated, generate, git_generators, parameter_files},
+            manifest::namespace,
+        },
+        edit::FieldPath,
+        fate::APP_FINALIZER,
+        json::{name, text},
+        repo_path::parent,
+    },
+    gitops::source::{application::AppSource, rendering::Build},
+    yaml,
+};
 use serde_json::{Value, json};
 
 /// Whether a generated Application has the paths of its sources in place of its name.
@@ -78,7 +92,7 @@ fn listed_files(tree: &Tree) -> Documents {
 pub(super) fn reads(set: &Value, branch: &Branch) -> bool {
     git_generators(&set["spec"]).iter().any(|git| {
         let url = text(&git["repoURL"]);
-let revision = text(&git["revision"]);
+        let revision = text(&git["revision"]);
         url.contains("{{") || revision.contains("{{") || branch.is_followed_by(url, revision)
     })
 }

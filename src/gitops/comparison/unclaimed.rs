@@ -13,7 +13,20 @@ use super::{
     tree::Tree,
     walk::RepoDiff,
 };
-use crate::{domain::{BeforeAfter, ObjectRef, Side, declared::manifest::{kind, object_of}, json::name, repo_path::{file_name, parent}}, gitops::{kustomize::{self, Inputs}, manifests::is_manifest_file, repository::draft::child, source::{application::AppSource, defects::Defect, traced::read_objects}}};
+use crate::{
+    domain::{
+        BeforeAfter, ObjectRef, Side,
+        declared::manifest::{kind, object_of},
+        json::name,
+        repo_path::{file_name, parent},
+    },
+    gitops::{
+        kustomize::{self, Inputs},
+        manifests::is_manifest_file,
+        repository::draft::child,
+        source::{application::AppSource, defects::Defect, traced::read_objects},
+    },
+};
 
 /// Returns the kustomizations that read a changed file, each with whether another includes it.
 pub(super) fn kustomizations_reading(tree: &Tree, changed: &[String]) -> BTreeMap<String, bool> {
@@ -90,7 +103,7 @@ fn is_for_manifests(tree: &Tree, file: &str) -> bool {
 /// Returns the objects with data in a file. In a template, only its PVCs are found.
 fn volumes_in(tree: &Tree, file: &str, has_data: fn(&Value) -> bool) -> Vec<DroppedPvc> {
     let draft = tree.draft();
-let text = tree.read(file);
+    let text = tree.read(file);
     let objects = read_objects(&draft, file).ok();
     let Some(objects) = objects.filter(|objects| !objects.is_empty() && !text.contains("name: {{"))
     else {

@@ -10,7 +10,15 @@ use super::{
     sets,
     tree::Tree,
 };
-use crate::{domain::{BeforeAfter, fate::{Desired, ObjectOptions, SyncPolicy, fate}, repo_path::parent}, gitops::{error::SourceError, repository::checkouts::Checkouts}, par_map::par_map};
+use crate::{
+    domain::{
+        BeforeAfter,
+        fate::{Desired, ObjectOptions, SyncPolicy, fate},
+        repo_path::parent,
+    },
+    gitops::{error::SourceError, repository::checkouts::Checkouts},
+    par_map::par_map,
+};
 
 /// The most levels of an app of apps that are followed.
 const MAX_LEVELS: usize = 8;

@@ -5,7 +5,31 @@ use std::{collections::BTreeSet, path::Path};
 use serde_json::{Value, json};
 
 use super::rendered::Rendered;
-use crate::{domain::{edit::FieldPath, json::name, repo_path::{is_within, relative, file_name, parent}}, gitops::{cache::without_schemas, charts::ChartCache, error::SourceError, helm::{Chart, local_dependencies}, kustomize::{self, Inputs, RENDERERS}, manifests::Manifests, origin, repository::{checkout::Checkout, checkouts::Checkouts, draft::{Draft, child}}, source::{Source, application::{AppSource, PluginTool}}}};
+use crate::{
+    domain::{
+        edit::FieldPath,
+        json::name,
+        repo_path::{file_name, is_within, parent, relative},
+    },
+    gitops::{
+        cache::without_schemas,
+        charts::ChartCache,
+        error::SourceError,
+        helm::{Chart, local_dependencies},
+        kustomize::{self, Inputs, RENDERERS},
+        manifests::Manifests,
+        origin,
+        repository::{
+            checkout::Checkout,
+            checkouts::Checkouts,
+            draft::{Draft, child},
+        },
+        source::{
+            Source,
+            application::{AppSource, PluginTool},
+        },
+    },
+};
 
 /// The longest name that Helm accepts for a release.
 const MAX_NAME_LENGTH: usize = 53;

@@ -136,7 +136,7 @@ pub(in crate::gitops) fn line_in_template(
         return 1;
     };
     let mut value = object;
-let mut column = None;
+    let mut column = None;
     for step in &path.0 {
         let key = match (step, value.as_array().map(Vec::as_slice)) {
             (PathStep::Key(key), _) => format!("{key}:"),

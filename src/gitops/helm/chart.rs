@@ -2,7 +2,22 @@
 
 use serde_json::{Value, json};
 
-use crate::{domain::{edit::FieldPath, json::{items, name, text}, repo_path::file_name}, gitops::{charts::{CacheMode, Remote}, error::SourceError, repository::{checkout::Checkout, checkouts::Checkouts, draft::Draft}, source::{application::{AppSource, Plugin}, place::Place}}};
+use crate::{
+    domain::{
+        edit::FieldPath,
+        json::{items, name, text},
+        repo_path::file_name,
+    },
+    gitops::{
+        charts::{CacheMode, Remote},
+        error::SourceError,
+        repository::{checkout::Checkout, checkouts::Checkouts, draft::Draft},
+        source::{
+            application::{AppSource, Plugin},
+            place::Place,
+        },
+    },
+};
 
 /// The declaration that a chart is rendered.
 pub(super) enum ReleaseDeclaration {
@@ -87,7 +102,7 @@ impl Chart {
         let name = source.chart().unwrap_or_default();
         let remote = |version: &str| Remote::new(&repository, name, version);
         let declared = remote(text(&source.spec["targetRevision"]));
-let synced = remote(&source.synced);
+        let synced = remote(&source.synced);
         let is_exact = checkouts.charts.mode == CacheMode::Pinned;
         let remote = if declared.is_pinned() || !synced.is_pinned() || is_exact {
             declared
@@ -149,7 +164,7 @@ let synced = remote(&source.synced);
             let path = text(&parameter["path"]);
             let (file, draft, _) = self.resolve(checkouts, &home, source, path)?;
             let key = text(&parameter["name"]).into();
-let checkout = other(draft);
+            let checkout = other(draft);
             self.file_parameters
                 .push((key, ValuesFile { file, checkout }));
         }
@@ -197,7 +212,7 @@ let checkout = other(draft);
     }
 
     pub(super) fn option_value(&self, draft: &Draft, key: &str) -> Result<Value, SourceError> {
-    self.option(draft, key).map(|(_, value)| value)
+        self.option(draft, key).map(|(_, value)| value)
     }
 
     /// Returns the place and the value of a Helm option. As in Argo CD, `.argocd-source` files in

@@ -83,7 +83,7 @@ impl Chart {
             let mut added: Vec<(String, String)> = Vec::new();
             for dependency in missing_dependencies(home, &path)? {
                 let name = text(&dependency["name"]);
-let repository = &dependency["repository"];
+                let repository = &dependency["repository"];
                 let dir = match text(repository).strip_prefix("file://") {
                     _ if name.contains('/') || text(repository).is_empty() => {
                         let reason = format!("its dependency {name} is not in {path}/charts");

@@ -6,7 +6,18 @@ use super::{
     chart::{Chart, ReleaseDeclaration, ValuesFile, kustomization},
     values::scalar_text,
 };
-use crate::{domain::{json::{items, text}, repo_path::parent}, gitops::{charts::Remote, error::SourceError, repository::draft::{Draft, child}, source::place::Place}};
+use crate::{
+    domain::{
+        json::{items, text},
+        repo_path::parent,
+    },
+    gitops::{
+        charts::Remote,
+        error::SourceError,
+        repository::draft::{Draft, child},
+        source::place::Place,
+    },
+};
 
 impl Chart {
     /// Opens the chart of an entry. As in kustomize, a copy in the chart home comes first.
@@ -15,7 +26,7 @@ impl Chart {
         let entry = place.path.get(&root).unwrap_or(&Value::Null);
         let dir = parent(place.file.as_deref().unwrap_or_default());
         let name = text(&entry["name"]);
-let repository = text(&entry["repo"]);
+        let repository = text(&entry["repo"]);
         let version = scalar_text(&entry["version"]).unwrap_or_default();
         let home = root["helmGlobals"]["chartHome"].as_str();
         let home = home.unwrap_or("charts");

@@ -52,7 +52,7 @@ impl Chart {
     pub(super) fn keys_in_templates(&self, draft: &Draft) -> Result<Vec<FieldPath>, SourceError> {
         let home = self.checkout.as_ref().unwrap_or(draft);
         let mut keys = Vec::new();
-let dependencies = self.dependency_keys(draft);
+        let dependencies = self.dependency_keys(draft);
         for (inside, file) in self.contents(draft)?.files {
             let reads = |name: &str| inside.starts_with(&format!("charts/{name}/templates/"));
             let scope = match dependencies.iter().find(|(name, _)| reads(name)) {
@@ -270,7 +270,7 @@ fn as_subtree(
     depth: usize,
 ) -> Vec<(Fit, Vec<FieldEdit>)> {
     let field = prefix(&edit.path, depth);
-let rest = &edit.path.0[depth..];
+    let rest = &edit.path.0[depth..];
     let same_value = field.get(object).is_some_and(|rendered| {
         rendered == value
             || scalar_text(value).is_some_and(|own| scalar_text(rendered) == Some(own))
@@ -299,7 +299,7 @@ let rest = &edit.path.0[depth..];
             .and_then(|()| field.get(&edited));
         found.extend(whole.map(|whole| {
             let path = key.clone();
-let op = EditOp::Set(whole.clone());
+            let op = EditOp::Set(whole.clone());
             (fit, vec![FieldEdit { path, op }])
         }));
     }
@@ -311,9 +311,11 @@ let op = EditOp::Set(whole.clone());
         }
         _ => None,
     };
-    if let Some((name, value)) = variable && last_key(&field.0) == "env" {
+    if let Some((name, value)) = variable
+        && last_key(&field.0) == "env"
+    {
         let path = key.clone().keys(&[text(name)]);
-let op = EditOp::Set(value.clone());
+        let op = EditOp::Set(value.clone());
         found.push((fit, vec![FieldEdit { path, op }]));
     }
     found
@@ -343,7 +345,7 @@ fn as_part(
         // The tag is often empty, and defaults to the chart's appVersion.
         Some(repository) if last_key(&edit.path.0) == "image" => {
             let old = Image::parse(old);
-let new = Image::parse(new);
+            let new = Image::parse(new);
             let field = |name| key.clone().keys(&[name]);
             let mut edits = vec![replace_part(
                 field("repository"),
@@ -356,7 +358,7 @@ let new = Image::parse(new);
                 ("digest", old.digest, new.digest),
             ] {
                 let path = field(name);
-let op = EditOp::Set(new.into());
+                let op = EditOp::Set(new.into());
                 edits.extend((old != new).then_some(FieldEdit { path, op }));
             }
             edits
@@ -373,7 +375,7 @@ fn similar_names(left: &FieldPath, right: &FieldPath) -> bool {
         return false;
     };
     let left = left.to_lowercase();
-let right = right.to_lowercase();
+    let right = right.to_lowercase();
     left.contains(right.trim_end_matches('s')) || right.contains(&left)
 }
 

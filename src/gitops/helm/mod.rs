@@ -74,9 +74,9 @@ impl Chart {
         };
         let attempt = |new: &Value| self.try_values(draft, &before, new, &intent);
         let used = self.keys_in_templates(draft)?;
-let own = self.own_values(draft)?;
+        let own = self.own_values(draft)?;
         let mut best = None::<Trial>;
-let mut failure = None;
+        let mut failure = None;
         let candidates = keys::candidates(&before.values, &own, &used, object, edit);
         for new in candidates.take(MAX_TRIALS) {
             let found = match attempt(&new) {

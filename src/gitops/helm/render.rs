@@ -5,7 +5,19 @@ use std::{fs, path::Path, process::Command};
 use serde_json::Value;
 
 use super::chart::{Chart, ReleaseDeclaration};
-use crate::{domain::{CompactSort, json::{items, name, text}, repo_path::parent}, gitops::{charts::{LastRun, Output}, error::SourceError, repository::draft::{Draft, child}, source::{rendering::Rendering, target::kind, tool}}};
+use crate::{
+    domain::{
+        CompactSort,
+        json::{items, name, text},
+        repo_path::parent,
+    },
+    gitops::{
+        charts::{LastRun, Output},
+        error::SourceError,
+        repository::draft::{Draft, child},
+        source::{rendering::Rendering, target::kind, tool},
+    },
+};
 
 pub(super) const TOOL: &str = "helm template";
 
@@ -106,8 +118,8 @@ impl Chart {
             .map_err(fails)?;
 
         let mut objects = Vec::new();
-let mut templates = Vec::new();
-let mut values = Value::Null;
+        let mut templates = Vec::new();
+        let mut values = Value::Null;
         for part in format!("\n{stdout}").split("\n---\n# Source: ") {
             let (source, body) = part.split_once('\n').unwrap_or((part, ""));
             let inside = source.split_once('/').map_or(source, |(_, inside)| inside);

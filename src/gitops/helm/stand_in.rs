@@ -47,7 +47,7 @@ impl Chart {
         let mut manifest = target.live.as_object()?.clone();
         manifest.shift_remove("status");
         let key = &target.object.key;
-let live = &target.live["metadata"];
+        let live = &target.live["metadata"];
         let mut metadata = json!({"name": &*key.name, "namespace": &*key.namespace});
         for field in ["labels", "annotations"] {
             if let Some(value) = live.get(field) {

@@ -110,7 +110,7 @@ impl Chart {
         let mut writes = self.parameter_writes(draft, &mut old, new)?;
 
         let defaults = self.defaults(draft)?;
-let layers = self.layers(draft)?;
+        let layers = self.layers(draft)?;
         // The chart is shared, so a key that only its defaults have is overridden if possible.
         let last_file = layers.iter().rfind(|layer| layer.root.path.0.is_empty());
         let overrides = last_file.or(layers.first());

@@ -32,6 +32,6 @@ pub(super) fn each_item(list: &FieldPath, root: &Value) -> Vec<FieldPath> {
 /// Sets a field, and returns whether the object has a shape that allows it.
 pub(super) fn set(root: &mut Value, path: &FieldPath, value: Value) -> bool {
     let path = path.clone();
-let op = EditOp::Set(value);
+    let op = EditOp::Set(value);
     FieldEdit { path, op }.apply(root).is_ok()
 }

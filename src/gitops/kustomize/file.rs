@@ -2,7 +2,18 @@
 
 use serde_json::{Map, Value, json};
 
-use crate::{domain::{edit::FieldPath, json::{items, text}, repo_path::file_name}, gitops::{error::SourceError, repository::draft::{Draft, child}, source::{image::entry_of_override, place::Place, target::kind}}};
+use crate::{
+    domain::{
+        edit::FieldPath,
+        json::{items, text},
+        repo_path::file_name,
+    },
+    gitops::{
+        error::SourceError,
+        repository::draft::{Draft, child},
+        source::{image::entry_of_override, place::Place, target::kind},
+    },
+};
 
 const FILE_NAMES: [&str; 3] = ["kustomization.yaml", "kustomization.yml", "Kustomization"];
 

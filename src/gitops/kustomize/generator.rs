@@ -3,7 +3,22 @@
 use serde_json::{Value, json};
 
 use super::file::Kustomization;
-use crate::{domain::{edit::{EditOp, FieldPath}, json::{items, text}, repo_path::file_name}, gitops::{error::SourceError, repository::draft::Draft, source::{place::Place, target::kind, traced::{Holder, LayerEffect, Traced}}}};
+use crate::{
+    domain::{
+        edit::{EditOp, FieldPath},
+        json::{items, text},
+        repo_path::file_name,
+    },
+    gitops::{
+        error::SourceError,
+        repository::draft::Draft,
+        source::{
+            place::Place,
+            target::kind,
+            traced::{Holder, LayerEffect, Traced},
+        },
+    },
+};
 
 /// The reason why a field of a generated object cannot be edited.
 const GENERATED: &str = "a generator makes this object";
@@ -24,9 +39,13 @@ pub(super) fn generate(draft: &Draft, kustomization: &Kustomization, objects: &m
     ] {
         for (entry, place) in kustomization.get(key) {
             let name = text(&entry["name"]);
-let behavior = text(&entry["behavior"]);
+            let behavior = text(&entry["behavior"]);
             let is_base = |object: &Traced| kind(&object.value) == kind_of && object.is_named(name);
-            let base = if matches!(behavior, "merge" | "replace") { objects.iter().position(is_base) } else { None };
+            let base = if matches!(behavior, "merge" | "replace") {
+                objects.iter().position(is_base)
+            } else {
+                None
+            };
             let index = base.unwrap_or_else(|| {
                 objects.push(Traced::new(empty(kind_of, entry), place.clone()));
                 objects.len() - 1
@@ -36,12 +55,12 @@ let behavior = text(&entry["behavior"]);
             // A merge leaves the other fields to its base.
             if !(has_data && base.is_some() && behavior == "merge") {
                 let path = FieldPath::default();
-let reason = GENERATED;
+                let reason = GENERATED;
                 object.record(place.clone(), LayerEffect::Fixed { path, reason });
                 if has_data {
                     object.value["data"] = json!({});
                     let key = None;
-let holder = Holder::Literals;
+                    let holder = Holder::Literals;
                     object.record(place.key("literals"), LayerEffect::Data { key, holder });
                 }
             }
@@ -68,7 +87,7 @@ fn add_data(object: &mut Traced, pairs: Vec<Pair>) {
     for pair in pairs {
         object.value["data"][&pair.key] = pair.value.into();
         let key = Some(pair.key);
-let holder = pair.holder;
+        let holder = pair.holder;
         object.record(pair.place, LayerEffect::Data { key, holder });
     }
 }
@@ -91,7 +110,9 @@ fn pairs(draft: &Draft, dir: &str, entry: &Value, place: &Place) -> Vec<Pair> {
     let envs = items(&entry["envs"]).iter().chain(entry.get("env"));
     for (file, contents) in envs.filter_map(|file| read(text(file))) {
         for (index, line) in contents.lines().map(str::trim_start).enumerate() {
-            if !line.starts_with('#') && let Some((key, value)) = line.split_once('=') {
+            if !line.starts_with('#')
+                && let Some((key, value)) = line.split_once('=')
+            {
                 let place = Place {
                     line: Some(index + 1),
                     ..file.clone()

@@ -38,7 +38,7 @@ pub(super) fn apply(kustomization: &Kustomization, objects: &mut [Traced]) {
                     let image = image.changed_by(Image::of_entry(entry)).to_string();
                     set(&mut object.value, &path, image.into());
                     let path = by_merge_key(&path, &object.value);
-let entry = entry.clone();
+                    let entry = entry.clone();
                     object.record(
                         place.clone(),
                         LayerEffect::Image {

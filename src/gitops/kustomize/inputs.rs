@@ -5,7 +5,21 @@ use std::collections::BTreeSet;
 use serde_json::Value;
 
 use super::file::{Kustomization, is_component, is_file, is_remote};
-use crate::{domain::{edit::FieldPath, join_truncated, json::{items, text}, redacted, repo_path::parent}, gitops::{error::SourceError, helm::Chart, repository::draft::Draft, source::{defects::Defect, place::Place, rendering::BuildOption}}};
+use crate::{
+    domain::{
+        edit::FieldPath,
+        join_truncated,
+        json::{items, text},
+        redacted,
+        repo_path::parent,
+    },
+    gitops::{
+        error::SourceError,
+        helm::Chart,
+        repository::draft::Draft,
+        source::{defects::Defect, place::Place, rendering::BuildOption},
+    },
+};
 
 /// Fields whose entries are plugin configurations, inline or in files.
 const PLUGINS: [&str; 3] = ["generators", "transformers", "validators"];
@@ -231,7 +245,7 @@ pub(in crate::gitops) fn notes(
             .collect();
         if !users.is_empty() {
             let file = &change.file;
-let users = join_truncated(&users, 5);
+            let users = join_truncated(&users, 5);
             notes.push(format!(
                 "{file} is shared: the change also reaches {users}."
             ));

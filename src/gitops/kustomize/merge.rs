@@ -8,7 +8,11 @@ use crate::{domain::json::items, gitops::patch::compare::merge_key};
 pub(in crate::gitops) fn merge(manifest: &Value, key: &str, base: &Value, patch: &Value) -> Value {
     match (patch, merge_key(manifest, key)) {
         (Value::Object(fields), _) => {
-            let kept = if patch["$patch"] == "replace" { None } else { base.as_object() };
+            let kept = if patch["$patch"] == "replace" {
+                None
+            } else {
+                base.as_object()
+            };
             let mut merged = kept.cloned().unwrap_or_default();
             for (key, field) in fields.iter().filter(|(key, _)| *key != "$patch") {
                 if field.is_null() || field["$patch"] == "delete" {

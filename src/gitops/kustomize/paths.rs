@@ -7,7 +7,23 @@ use super::{
     file::{Kustomization, file_in},
     inputs::Inputs,
 };
-use crate::{domain::{ObjectRef, declared::manifest::object_of, edit::{EditOp, FieldEdit, FieldPath, PathEdit}, json::text, repo_path::{relative, file_name, parent}}, gitops::{repository::{draft::{Draft, child}, git}, source::{place::Place, traced::read_objects}}, text::similar::is_misspelling};
+use crate::{
+    domain::{
+        ObjectRef,
+        declared::manifest::object_of,
+        edit::{EditOp, FieldEdit, FieldPath, PathEdit},
+        json::text,
+        repo_path::{file_name, parent, relative},
+    },
+    gitops::{
+        repository::{
+            draft::{Draft, child},
+            git,
+        },
+        source::{place::Place, traced::read_objects},
+    },
+    text::similar::is_misspelling,
+};
 
 /// The number of commits that are searched for a file that was moved.
 const MAX_COMMITS: &str = "-20";

@@ -89,7 +89,7 @@ pub(super) fn follow_renames(objects: &mut [Traced]) {
     let mut renames = BTreeMap::new();
     for object in &*objects {
         let kind_of = kind(&object.value);
-let current = name(&object.value);
+        let current = name(&object.value);
         for (_, former) in &object.former {
             if !taken.contains(&(kind_of, former.as_str())) {
                 let entry = renames.entry((kind_of.to_owned(), former.clone()));

@@ -17,7 +17,24 @@ use super::{
     file::{Kustomization, is_remote},
     inputs::Inputs,
 };
-use crate::{domain::{edit::FieldPath, json::text, repo_path::{file_name, parent}}, gitops::{error::SourceError, repository::{draft::{Draft, child}, version::FileKind}, source::{rendering::{Renderer, Rendering}, tool}}};
+use crate::{
+    domain::{
+        edit::FieldPath,
+        json::text,
+        repo_path::{file_name, parent},
+    },
+    gitops::{
+        error::SourceError,
+        repository::{
+            draft::{Draft, child},
+            version::FileKind,
+        },
+        source::{
+            rendering::{Renderer, Rendering},
+            tool,
+        },
+    },
+};
 
 /// The first that is installed is used.
 pub(in crate::gitops) const RENDERERS: [Renderer; 3] = [

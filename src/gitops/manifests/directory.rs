@@ -30,7 +30,7 @@ pub(in crate::gitops) fn is_manifest_file(file: &str) -> bool {
 /// Returns the files that the options select.
 pub(super) fn files(draft: &Draft, dir: &str, options: &Value) -> Result<Vec<String>, SourceError> {
     let include = text(&options["include"]);
-let exclude = text(&options["exclude"]);
+    let exclude = text(&options["exclude"]);
     let is_selected = |file: &&String| {
         (is_manifest_file(file) || file.ends_with(".jsonnet"))
             && (include.is_empty() || matches(include, file))

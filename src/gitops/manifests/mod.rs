@@ -156,7 +156,9 @@ impl Source for Manifests {
         let mut trial = draft.clone();
         trial.stand_in = Some(stand_in.clone());
         let objects = self.trace(&trial).ok()?;
-        let traced = objects.iter().find(|traced| traced.manifest == stand_in.release)?;
+        let traced = objects
+            .iter()
+            .find(|traced| traced.manifest == stand_in.release)?;
         let live = name(&traced.declared);
         let (prefix, suffix) = name(&traced.value).split_once(live)?;
         let plain = live.strip_prefix(prefix)?.strip_suffix(suffix)?;

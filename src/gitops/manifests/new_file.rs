@@ -2,7 +2,23 @@
 
 use serde_json::Value;
 
-use crate::{domain::{edit::{EditOp, FieldEdit, FieldPath}, json::name, repo_path::parent}, gitops::{error::SourceError, repository::draft::{Draft, child, line_end}, source::{place::Place, target::{kind, namespace}, traced::Traced}}, yaml};
+use crate::{
+    domain::{
+        edit::{EditOp, FieldEdit, FieldPath},
+        json::name,
+        repo_path::parent,
+    },
+    gitops::{
+        error::SourceError,
+        repository::draft::{Draft, child, line_end},
+        source::{
+            place::Place,
+            target::{kind, namespace},
+            traced::Traced,
+        },
+    },
+    yaml,
+};
 
 pub(super) fn add(
     draft: &mut Draft,

@@ -78,7 +78,7 @@ pub(super) fn find<'a>(
     path: &FieldPath,
 ) -> (Winner<'a>, &'a [Layer]) {
     let rendered_path = pointer(path, &object.value);
-let path = &mut path.clone();
+    let path = &mut path.clone();
     for (index, Layer { place, effect }) in layers.iter().enumerate().rev() {
         let is_at = |field: &FieldPath| pointer(field, &object.value) == rendered_path;
         let winner = match effect {

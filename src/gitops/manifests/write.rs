@@ -80,7 +80,7 @@ pub(super) fn write(
                 EditOp::Set(new),
             ) => {
                 let new = Image::parse(text(new));
-let before = Image::parse(before);
+                let before = Image::parse(before);
                 match kustomize::write_image(draft, &place, entry, before, new)? {
                     None => return Ok(place),
                     Some(image) => (op, layers) = (EditOp::Set(image.into()), below),

@@ -5,7 +5,24 @@ use std::collections::BTreeSet;
 use serde_json::Value;
 
 use super::open::{Origin, open};
-use crate::{domain::{CompactSort, json::{items, name, text}, repo_path::parent}, gitops::{error::SourceError, kustomize::{self, Inputs}, manifests::{Manifests, is_manifest_file}, repository::{checkouts::Checkouts, draft::Draft, git::GitError}, source::{application::AppSource, target::{Identity, Target, namespace}, traced::{Traced, read_objects}}}};
+use crate::{
+    domain::{
+        CompactSort,
+        json::{items, name, text},
+        repo_path::parent,
+    },
+    gitops::{
+        error::SourceError,
+        kustomize::{self, Inputs},
+        manifests::{Manifests, is_manifest_file},
+        repository::{checkouts::Checkouts, draft::Draft, git::GitError},
+        source::{
+            application::AppSource,
+            target::{Identity, Target, namespace},
+            traced::{Traced, read_objects},
+        },
+    },
+};
 
 impl Origin {
     pub(in crate::gitops) fn find(
@@ -29,11 +46,11 @@ fn through_application(
     target: &Target<'_>,
 ) -> Result<Origin, SourceError> {
     let sources = AppSource::all(application);
-let id = &Identity::of(target);
+    let id = &Identity::of(target);
     let mut unrendered = Vec::new();
-let mut has_unopened = false;
+    let mut has_unopened = false;
     let mut searched = Vec::new();
-let mut failures = Vec::new();
+    let mut failures = Vec::new();
     for source in sources.iter().rev().filter(|s| !s.is_reference_only()) {
         let opened = open(checkouts, application, source);
         has_unopened |= opened.is_err();
@@ -171,7 +188,9 @@ fn search(checkouts: &Checkouts, id: &Identity) -> Result<Origin, SourceError> {
             candidates: candidates.iter().map(describe).collect(),
         });
     }
-    if candidates.is_empty() && let Some(err) = failure {
+    if candidates.is_empty()
+        && let Some(err) = failure
+    {
         return Err(err);
     }
     let roots = checkouts
@@ -210,7 +229,7 @@ fn lists_object(draft: &Draft, source: &Manifests, id: &Identity) -> bool {
 fn sources_in(draft: &Draft, id: &Identity) -> Result<Vec<Manifests>, SourceError> {
     let files = draft.all_files()?;
     let mut sources = Vec::new();
-let mut used = BTreeSet::new();
+    let mut used = BTreeSet::new();
     for file in files.iter().filter(|file| kustomize::is_file(file)) {
         let dir = parent(file).to_owned();
         used.extend(Inputs::of(draft, &dir, None).unwrap_or_default().files);

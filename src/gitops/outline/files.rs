@@ -8,7 +8,20 @@ use std::{
 
 use serde_json::Value;
 
-use crate::{domain::{Documents, application_set::parameter_files, repo_path::{inside, file_name, parent}}, gitops::{cache::without_schemas, kustomize::is_file as is_kustomization, repository::{checkout::Checkout, draft::child, git, version::FileKind}, source::target::kind}, yaml};
+use crate::{
+    domain::{
+        Documents,
+        application_set::parameter_files,
+        repo_path::{file_name, inside, parent},
+    },
+    gitops::{
+        cache::without_schemas,
+        kustomize::is_file as is_kustomization,
+        repository::{checkout::Checkout, draft::child, git, version::FileKind},
+        source::target::kind,
+    },
+    yaml,
+};
 
 /// The most entries that are searched outside a checkout, where the directory may be a home.
 const MAX_ENTRIES: usize = 20_000;
@@ -96,7 +109,9 @@ fn read_parameters(checkout: &Checkout, files: &mut Files) {
             && !files.unread.contains(&path)
             && let Some(text) = contents(checkout, &path, &mut files.unread)
         {
-            files.documents.insert(path, yaml::readable_documents(&text));
+            files
+                .documents
+                .insert(path, yaml::readable_documents(&text));
         }
     }
 }

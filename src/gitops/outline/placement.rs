@@ -4,7 +4,22 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use serde_json::Value;
 
-use crate::{domain::{CompactSort, Declared, Documents, application_set, json::{name, text}, repo_path::{inside, is_within, join, relative, parent}}, gitops::{kustomize::{self, Inputs}, repository::draft::Draft, source::{application::AppSource, target::{group, kind, namespace}, traced::{Layer, LayerEffect, Traced, read_objects}}}};
+use crate::{
+    domain::{
+        CompactSort, Declared, Documents, application_set,
+        json::{name, text},
+        repo_path::{inside, is_within, join, parent, relative},
+    },
+    gitops::{
+        kustomize::{self, Inputs},
+        repository::draft::Draft,
+        source::{
+            application::AppSource,
+            target::{group, kind, namespace},
+            traced::{Layer, LayerEffect, Traced, read_objects},
+        },
+    },
+};
 
 /// The source of an Application. Both fields are empty for files that no Application reads.
 #[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord)]

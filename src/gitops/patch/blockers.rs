@@ -7,7 +7,26 @@ use super::{
     compare::{covers, is_empty, last_key},
     secret_lines::secret_lines,
 };
-use crate::{domain::{edit::{EditOp, FieldEdit, FieldPath}, json::text, repo_path::parent}, gitops::{repository::{checkout::Checkout, checkouts::Checkouts, draft::prefix, git::{self, GitError}}, source::{application::AppSource, target::{Target, without_hash}}}, text::git_url::same_repository};
+use crate::{
+    domain::{
+        edit::{EditOp, FieldEdit, FieldPath},
+        json::text,
+        repo_path::parent,
+    },
+    gitops::{
+        repository::{
+            checkout::Checkout,
+            checkouts::Checkouts,
+            draft::prefix,
+            git::{self, GitError},
+        },
+        source::{
+            application::AppSource,
+            target::{Target, without_hash},
+        },
+    },
+    text::git_url::same_repository,
+};
 
 /// Reports files that have uncommitted changes, or that a commit in this checkout cannot hold.
 pub(in crate::gitops) fn of_files(
@@ -15,7 +34,7 @@ pub(in crate::gitops) fn of_files(
     changes: &[FileChange],
 ) -> Result<Vec<String>, GitError> {
     let mut blockers = Vec::new();
-let mut files = Vec::new();
+    let mut files = Vec::new();
     for FileChange { file, .. } in changes {
         let dirs = std::iter::successors(Some(parent(file)), |dir| Some(parent(dir)));
         let mut dirs = dirs.take_while(|dir| !dir.is_empty());

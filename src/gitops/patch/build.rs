@@ -72,8 +72,8 @@ pub(crate) fn deployed_manifest(
     let rendering = source.render(&draft, &RENDERERS)?;
     // a chart that cannot be rendered has the live object in its place
     let is_rendered = source.stand_in(&draft, target).is_none();
-let object = rendering.object(&Identity::of(target))?.clone();
-Ok(is_rendered.then_some(object))
+    let object = rendering.object(&Identity::of(target))?.clone();
+    Ok(is_rendered.then_some(object))
 }
 
 /// Returns the changes to a checkout that give a live object the proposal's edits.
@@ -190,7 +190,7 @@ fn edit(
     let object = before.object(&id)?;
     let mut edits = proposal.edits.clone();
     let mut places = Vec::new();
-let mut new_object = None;
+    let mut new_object = None;
     let is_rendered = |new: &Value| {
         let mut objects = before.objects.iter();
         objects.any(|old| {
@@ -266,7 +266,7 @@ fn restart_note(
     derived: &[Derived],
 ) -> Option<String> {
     let data = FieldPath::of(&["data"]);
-let own = &*target.object.key.name;
+    let own = &*target.object.key.name;
     let changes_data = edits.iter().any(|edit| edit.path.0.starts_with(&data.0));
     if &*target.object.kind != "ConfigMap" || !changes_data {
         return None;
@@ -276,7 +276,11 @@ let own = &*target.object.key.name;
             "The generated ConfigMap gets a new name, so the workloads that use it roll out.";
         return Some(note.into());
     }
-    let restarts = |object: &Value| derived.iter().any(|other| other.restarts(&reference(object)));
+    let restarts = |object: &Value| {
+        derived
+            .iter()
+            .any(|other| other.restarts(&reference(object)))
+    };
     if !after.objects.iter().any(restarts) {
         let note = "A changed ConfigMap restarts no pod: after the sync, restart those that read it only when they start.";
         return Some(note.into());

@@ -105,7 +105,7 @@ pub(in crate::gitops) fn find(
     let derived = paths.into_iter().filter_map(|path| {
         let value = |object| path.get(object).map(text).unwrap_or_default();
         let before = value(old);
-let after = value(new);
+        let after = value(new);
         let (holder, name) = holder(&path, old, new)?;
         let change = if is_checksum(holder, name, [before, after], edits) {
             format!("the checksum {name} changes")
@@ -243,7 +243,7 @@ fn is_version(name: &str, value: &str, edits: &[FieldEdit]) -> bool {
     // Charts replace the characters that a label cannot have.
     let plain = |text: &str| text.replace(|c: char| !c.is_ascii_alphanumeric(), "");
     let name = name.to_lowercase();
-let value = plain(value.trim_start_matches('v'));
+    let value = plain(value.trim_start_matches('v'));
     let sets_it = |edit: &FieldEdit| {
         let path = edit.path.to_string().to_lowercase();
         (path.ends_with("image") || path.contains("version"))

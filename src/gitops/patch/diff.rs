@@ -107,12 +107,13 @@ fn lines(change: &FileChange) -> Vec<Line<'_>> {
         for line in op.iter_changes(&old, &new) {
             let tag = line.tag();
             let in_old = tag != ChangeTag::Insert;
-let in_new = tag != ChangeTag::Delete;
+            let in_new = tag != ChangeTag::Delete;
             lines.push(Line {
                 tag,
                 text: line.value(),
                 offsets,
-                is_secret: (in_old && old_secrets[offsets.before]) || (in_new && new_secrets[offsets.after]),
+                is_secret: (in_old && old_secrets[offsets.before])
+                    || (in_new && new_secrets[offsets.after]),
             });
             offsets.before += usize::from(in_old);
             offsets.after += usize::from(in_new);
@@ -142,7 +143,7 @@ fn hunks(lines: &[Line<'_>]) -> Vec<Range<usize>> {
 
 pub(crate) fn diff_of(change: &FileChange) -> String {
     let old = quoted("a", &change.file);
-let new = quoted("b", &change.file);
+    let new = quoted("b", &change.file);
     // Git ends a name that has a space with a tab.
     let end = if change.file.contains(' ') { "\t" } else { "" };
     let mut out = format!("diff --git {old} {new}\n");

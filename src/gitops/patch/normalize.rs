@@ -38,8 +38,8 @@ pub(in crate::gitops) fn needed(
     rendered: &Value,
 ) -> Result<(Vec<FieldEdit>, Value), SourceError> {
     let mut needed = Vec::new();
-let mut result = rendered.clone();
-let mut live = live.clone();
+    let mut result = rendered.clone();
+    let mut live = live.clone();
     for edit in edits {
         let path = by_merge_key(&edit.path, &live);
         require_containers(&path, &live, &result)?;

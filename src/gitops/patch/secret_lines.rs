@@ -94,7 +94,7 @@ pub(super) fn secret_lines_among(lines: &[&str], is_wanted: &[bool]) -> Vec<bool
 fn without_images(line: &str) -> String {
     let words = line.split(|c: char| c.is_whitespace() || "\"',={}[]".contains(c));
     let mut result = line.to_owned();
-let mut previous = "";
+    let mut previous = "";
     for word in words.filter(|word| !matches!(*word, "" | ":")) {
         let has_registry = word
             .split_once('/')
@@ -146,7 +146,7 @@ impl<'a> Document<'a> {
         let mut flags = Vec::with_capacity(self.lines.len());
         for (index, line) in self.lines.iter().enumerate() {
             let depth = indentation(line).len();
-let content = line.trim();
+            let content = line.trim();
             block = block.filter(|column| {
                 content.is_empty()
                     || content.starts_with('#')
@@ -168,7 +168,7 @@ let content = line.trim();
     /// Whether a line has a secret, judging by its text, its key or the name of its variable.
     fn has_value(&self, index: usize) -> bool {
         let line = self.lines[index];
-let pairs = &self.pairs[index];
+        let pairs = &self.pairs[index];
         if line == "\n" {
             return false;
         }
@@ -194,7 +194,7 @@ let pairs = &self.pairs[index];
         let column = key_column(self.lines[index]);
         let is_boundary = |other: &usize| {
             let line = self.lines[*other];
-let content = self.lines[*other].trim();
+            let content = self.lines[*other].trim();
             indentation(line).len() < column && !content.is_empty() && !content.starts_with('#')
         };
         let start = (0..=index).rev().find(is_boundary).unwrap_or(0);

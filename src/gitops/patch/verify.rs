@@ -74,7 +74,9 @@ pub(in crate::gitops) fn compare(
     after: &Rendering,
     intent: &Intent<'_>,
 ) -> Result<Vec<Derived>, String> {
-    if before.skipped.is_none() && let Some(reason) = &after.skipped {
+    if before.skipped.is_none()
+        && let Some(reason) = &after.skipped
+    {
         return Err(reason.clone());
     }
     let mut all = Vec::new();

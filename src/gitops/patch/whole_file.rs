@@ -88,7 +88,7 @@ impl WholeFile {
         application: &Value,
     ) -> Result<(Origin, Option<Traced>), SourceError> {
         let mut first = None;
-let mut failure = None;
+        let mut failure = None;
         // What a plugin does to a manifest is not known.
         let is_plain = |source: &&AppSource| {
             source.chart().is_none()
@@ -180,7 +180,11 @@ fn remove(draft: &mut Draft, existing: Traced) -> Result<Place, SourceError> {
 /// Returns the file that declares an object. That of a chart's object is the kustomization, which has other uses.
 fn file_of(draft: &Draft, object: &Traced) -> Result<String, SourceError> {
     let is_document = object.manifest.path.0.is_empty();
-    let file = if is_document { object.manifest.file.clone() } else { None };
+    let file = if is_document {
+        object.manifest.file.clone()
+    } else {
+        None
+    };
     file.ok_or_else(|| SourceError::NotEditable {
         field: reference(&object.declared).to_string(),
         place: draft.describe(&object.manifest),

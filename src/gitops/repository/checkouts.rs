@@ -165,7 +165,7 @@ impl Checkouts {
             return Ok(vec![Checkout::open(dir)?]);
         }
         let mut checkouts = Vec::new();
-let mut failure = None;
+        let mut failure = None;
         for (_, dir) in &self.configured {
             match Checkout::open(dir) {
                 Ok(checkout) if checkouts.contains(&checkout) => {}

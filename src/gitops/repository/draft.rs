@@ -15,7 +15,7 @@ use crate::{
         CompactSort, Documents,
         edit::{EditOp, FieldEdit, FieldPath},
         json::{name, text},
-        repo_path::inside,
+        repo_path::{inside, parent},
     },
     gitops::{
         cache::BuildCache,

@@ -45,7 +45,7 @@ impl AppSource {
     /// Returns the sources in order. As in Argo CD, `sources` hides `source`.
     pub(in crate::gitops) fn all(application: &Value) -> Vec<Self> {
         let spec = &application["spec"];
-let sync = &application["status"]["sync"];
+        let sync = &application["status"]["sync"];
         let sources = items(&spec["sources"]).iter().enumerate();
         let mut sources: Vec<Self> = sources
             .map(|(index, source)| {

@@ -79,13 +79,19 @@ fn find(file: &str, text: &str, with_syntax: bool) -> Option<Defect> {
             .location()
             .and_then(|place| usize::try_from(place.line()).ok());
         return no_break_space().or_else(|| {
-            if with_syntax { at(line.unwrap_or(1), format!("invalid YAML: {err}")) } else { None }
+            if with_syntax {
+                at(line.unwrap_or(1), format!("invalid YAML: {err}"))
+            } else {
+                None
+            }
         });
     }
     documents.iter().enumerate().find_map(|(index, document)| {
         let mut keys = document.as_object()?.keys().map(String::as_str);
         let (field, message) = header_defect(document)?;
-if !looks_right(&mut keys) { return None; }
+        if !looks_right(&mut keys) {
+            return None;
+        }
         no_break_space().or_else(|| {
             at(
                 Lines::of(text).line(index, &FieldPath::of(&[field])),

@@ -79,8 +79,8 @@ pub(super) fn write_all(
     edits: &[FieldEdit],
 ) -> Result<Vec<Place>, SourceError> {
     let mut places = Vec::new();
-let mut all = Vec::new();
-let mut reason = None;
+    let mut all = Vec::new();
+    let mut reason = None;
     for edit in edits {
         match source.write(draft, id, edit) {
             Ok(place) => places.push(place),

@@ -84,8 +84,11 @@ impl Identity {
         };
         let own_name = &*self.object.key.name;
         // Reading the files gives a generated object no hash.
-        let plain_name =
-            if matches!(kind(manifest), "ConfigMap" | "Secret") { without_hash(own_name) } else { None };
+        let plain_name = if matches!(kind(manifest), "ConfigMap" | "Secret") {
+            without_hash(own_name)
+        } else {
+            None
+        };
         self.object.kind.split('.').next() == Some(kind(manifest))
             && [Some(own_name), plain_name].contains(&Some(name(manifest)))
             && self.group.as_ref().is_none_or(|own| own == group(manifest))

@@ -118,7 +118,7 @@ impl<'a> Check<'a> {
     /// Follows the new objects up to an Application that no other deploys.
     fn chain(&mut self) -> Result<Vec<String>, Reach> {
         let objects = self.objects;
-let manifests = self.addition.manifests;
+        let manifests = self.addition.manifests;
         let mut wanted: Vec<&Declared> = objects
             .iter()
             .filter(|object| manifests.contains(&object.path))
@@ -162,7 +162,7 @@ let manifests = self.addition.manifests;
         passed: &[&Declared],
     ) -> Result<Option<&'a DeclaredApp<'a>>, Reach> {
         let mut found = None::<&'a DeclaredApp<'a>>;
-let mut failure = None;
+        let mut failure = None;
         let is_workload = passed.is_empty();
         for (app, source) in self.candidates(wanted) {
             let is_again =
@@ -204,9 +204,11 @@ let mut failure = None;
             sources.map(move |source| (app, source))
         });
         let leading = sources.filter(|(_, source)| {
-if source.path().is_empty() { return false; }
-let dir = join("", source.path());
-dir.is_some_and(|dir| wanted.iter().any(|one| one.trail.first() == Some(&dir)))
+            if source.path().is_empty() {
+                return false;
+            }
+            let dir = join("", source.path());
+            dir.is_some_and(|dir| wanted.iter().any(|one| one.trail.first() == Some(&dir)))
         });
         let (own, others): (Vec<_>, Vec<_>) = leading.partition(|(_, one)| self.is_own(one));
         if own.is_empty() { others } else { own }
@@ -268,7 +270,7 @@ dir.is_some_and(|dir| wanted.iter().any(|one| one.trail.first() == Some(&dir)))
         is_workload: bool,
     ) -> Option<String> {
         let who = described(app.by);
-let meant = self.addition.namespace;
+        let meant = self.addition.namespace;
         let mut found = Vec::new();
         for one in wanted {
             // A kustomization above may add a prefix or a suffix.
@@ -297,8 +299,10 @@ let meant = self.addition.namespace;
             }
             found.push(object);
         }
-        if !is_workload { return None; }
-project::refusal(self.objects, app, &found)
+        if !is_workload {
+            return None;
+        }
+        project::refusal(self.objects, app, &found)
     }
 }
 

@@ -80,7 +80,7 @@ fn a_checkout_without_the_synced_commit_blocks() {
     let synced =
         |commit: &str| Live::new(DEPLOYMENT, "web").with_app("status.sync.revision", commit);
     let older = repo.commit();
-let newer = repo.commit();
+    let newer = repo.commit();
     assert_eq!(blockers(&repo, &synced(&older)), "");
     repo.git(&["reset", "--quiet", "--hard", &older]);
     assert_has(&blockers(&repo, &synced(&newer)), "lacks the commit");

@@ -248,7 +248,7 @@ fn a_component_patches_the_objects_of_its_parent() {
 #[test]
 fn images_are_written_as_their_entry_needs() {
     let own = "prod/kustomization.yaml";
-let base = "base/deployment.yaml";
+    let base = "base/deployment.yaml";
     for (entry, live, new, expected) in [
         (
             "newTag: v2",

@@ -11,7 +11,7 @@ const APPLICATION: &str = "apiVersion: argoproj.io/v1alpha1\nkind: Application\n
 #[test]
 fn the_repository_decides_the_checkout() {
     let ours = repo!["web/a.yaml" => DEPLOYMENT];
-let other = repo!["web/b.yaml" => DEPLOYMENT];
+    let other = repo!["web/b.yaml" => DEPLOYMENT];
     other.git(&["remote", "set-url", "origin", OTHER_URL]);
     let live = Live::new(DEPLOYMENT, "web");
     let mut checkouts = other.checkouts();
@@ -31,7 +31,7 @@ let other = repo!["web/b.yaml" => DEPLOYMENT];
 #[test]
 fn an_explicit_checkout_wins_with_a_note_if_it_is_another_repository() {
     let ours = repo!["web/a.yaml" => DEPLOYMENT];
-let other = repo!["web/b.yaml" => DEPLOYMENT];
+    let other = repo!["web/b.yaml" => DEPLOYMENT];
     other.git(&["remote", "set-url", "origin", OTHER_URL]);
     let checkouts = Checkouts {
         explicit: Some(other.root().into()),

@@ -42,8 +42,9 @@ pub(crate) fn urls_of(object: &Object) -> Vec<ServedUrl> {
 
 fn of_ingress(ingress: &Ingress) -> Vec<ServedUrl> {
     let termination = ingress.meta.annotations.get(TERMINATION);
-    let is_terminated =
-        termination.is_some_and(|termination| ["edge", "passthrough", "reencrypt"].contains(&termination.as_str()));
+    let is_terminated = termination.is_some_and(|termination| {
+        ["edge", "passthrough", "reencrypt"].contains(&termination.as_str())
+    });
     let has_tls = |host: &str| {
         // an entry without hosts applies to all
         is_terminated
@@ -81,11 +82,15 @@ fn of_route(route: &Custom) -> Vec<ServedUrl> {
     let routers = route.list("status.ingress");
     let is_rejected = |router: &Value| {
         let mut conditions = router["conditions"].as_array().into_iter().flatten();
-        conditions.any(|condition| condition["type"] == "Admitted" && condition["status"] == "False")
+        conditions
+            .any(|condition| condition["type"] == "Admitted" && condition["status"] == "False")
     };
     let url_at = |host: &str| {
         let mut url = served(has_tls, host, path)?;
-        let mut own = routers.iter().filter(|router| router["host"] == host).peekable();
+        let mut own = routers
+            .iter()
+            .filter(|router| router["host"] == host)
+            .peekable();
         if own.peek().is_some() && own.all(is_rejected) {
             url.caveat = Some("not admitted");
         }

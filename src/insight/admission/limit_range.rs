@@ -61,7 +61,7 @@ pub(super) fn total(pod: &Value, list: &str, resource: &str) -> Quantity {
     let amount =
         |container: &Value| quantity(&container["resources"][list][resource]).unwrap_or_default();
     let mut sidecars = Quantity::ZERO;
-let mut peak = Quantity::ZERO;
+    let mut peak = Quantity::ZERO;
     for container in items(&pod["spec"]["initContainers"]) {
         peak = peak.max(sidecars + amount(container));
         if container["restartPolicy"] == "Always" {
@@ -87,13 +87,13 @@ fn violations(ranges: &[Value], pod: &Value) -> Vec<String> {
                 );
             }
             if rule["type"] == "Container" {
-for container in containers(pod) {
-                let amount = |list: &str, resource: &str| {
-                    quantity(&container["resources"][list][resource]).unwrap_or_default()
-                };
-                add(text(&container["name"]), broken_bounds(rule, &amount));
+                for container in containers(pod) {
+                    let amount = |list: &str, resource: &str| {
+                        quantity(&container["resources"][list][resource]).unwrap_or_default()
+                    };
+                    add(text(&container["name"]), broken_bounds(rule, &amount));
+                }
             }
-}
         }
     }
     found
@@ -104,7 +104,7 @@ fn broken_bounds(rule: &Value, amount: &dyn Fn(&str, &str) -> Quantity) -> Vec<S
     for key in ["min", "max", "maxLimitRequestRatio"] {
         for (resource, value) in rule[key].as_object().into_iter().flatten() {
             let request = amount("requests", resource);
-let limit = amount("limits", resource);
+            let limit = amount("limits", resource);
             let bound = quantity(value).unwrap_or_default();
             let problem = match key {
                 "min" if request < bound => "request below the minimum",

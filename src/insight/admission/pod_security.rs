@@ -73,9 +73,11 @@ pub(crate) fn check(
             !baseline_allows(privilege) || is_restricted && !restricted_allows(privilege)
         });
         let forbidden = forbidden.map(|privilege| format!("level {level} forbids {privilege}"));
-let mut violations: Vec<_> = forbidden.collect();
-if requires_fields { violations.extend(containers(pod).flat_map(|container| missing_fields(pod, container))); }
-violations
+        let mut violations: Vec<_> = forbidden.collect();
+        if requires_fields {
+            violations.extend(containers(pod).flat_map(|container| missing_fields(pod, container)));
+        }
+        violations
     });
     Some(Admission::of_violations(
         &before,

@@ -169,7 +169,7 @@ impl Fields {
             );
         }
         let spec = &pod["spec"];
-let path = FieldPath::of(&["spec"]);
+        let path = FieldPath::of(&["spec"]);
         for name in ["Network", "PID", "IPC"] {
             let key = format!("host{name}");
             if spec[&key] == true {
@@ -188,7 +188,7 @@ let path = FieldPath::of(&["spec"]);
             self.add(&path, &["volumes"], Privilege::Volume(source.clone()));
         }
         let context = &spec["securityContext"];
-let path = path.keys(&["securityContext"]);
+        let path = path.keys(&["securityContext"]);
         if let Some(id) = context["fsGroup"].as_i64() {
             self.add(&path, &["fsGroup"], Privilege::FsGroup(id));
         }
@@ -221,7 +221,7 @@ let path = path.keys(&["securityContext"]);
             }
         }
         let context = &container["securityContext"];
-let path = path.clone().keys(&["securityContext"]);
+        let path = path.clone().keys(&["securityContext"]);
         for (key, value, privilege) in [
             ("privileged", true, Privilege::Privileged),
             ("allowPrivilegeEscalation", true, Privilege::Escalation),

@@ -45,7 +45,7 @@ pub(super) fn requests_above_limits(container: &Value) -> impl Iterator<Item = S
 
 fn conflicts(pod: &Value, container: &Value) -> impl Iterator<Item = &'static str> {
     let context = &container["securityContext"];
-let mounts = items(&container["volumeMounts"]);
+    let mounts = items(&container["volumeMounts"]);
     let is_privileged = context["privileged"] == true;
     let escalates =
         is_privileged || texts(&context["capabilities"]["add"]).contains(&"CAP_SYS_ADMIN");

@@ -164,7 +164,11 @@ pub(crate) fn domain(inventory: &Inventory, profile: &Profile) -> Option<String>
             .ingresses
             .iter()
             .flat_map(|ingress| &ingress.rules);
-        hosts.find_map(|rule| rule.host.split_once('.').map(|(_, domain)| domain.to_owned()))
+        hosts.find_map(|rule| {
+            rule.host
+                .split_once('.')
+                .map(|(_, domain)| domain.to_owned())
+        })
     })
 }
 

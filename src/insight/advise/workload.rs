@@ -173,7 +173,7 @@ mod tests {
             (["1", "8"], ["1", "8"]),
         ] {
             let defaults = amounts(["100m", "500m"]);
-let ceiling = Some(Quantity::whole(4));
+            let ceiling = Some(Quantity::whole(4));
             let found = complete(amounts(existing), defaults, Quantity::ZERO, 4, ceiling);
             assert_eq!(found.map(Some), amounts(expected), "{existing:?}");
         }

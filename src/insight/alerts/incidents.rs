@@ -83,13 +83,17 @@ impl AlertIncidents {
 fn incident(alerts: &[&LinkedAlert]) -> Option<Incident> {
     let first = alerts.first()?;
     let name = first.alert.name();
-let summary = first.alert.summary();
+    let summary = first.alert.summary();
     let mut subject = first.reference();
     if alerts.iter().any(|other| other.reference() != subject) {
         subject.key.namespace = Text::new();
     }
     let has_one_object = alerts.iter().all(|other| other.object == first.object);
-    let object = if has_one_object { first.object.clone() } else { None };
+    let object = if has_one_object {
+        first.object.clone()
+    } else {
+        None
+    };
     let mut title = format!("alert {name}");
     if alerts.len() > 1 {
         title.push_str(&format!(" ×{}", alerts.len()));

@@ -81,8 +81,10 @@ impl Alerts {
                 .and_then(|object| index.explaining(alert, object));
             let own = || {
                 let id = incident_id(alert.name());
-                if severity <= AlertSeverity::Info { return None; }
-incidents.iter().rfind(|incident| incident.id == id)
+                if severity <= AlertSeverity::Info {
+                    return None;
+                }
+                incidents.iter().rfind(|incident| incident.id == id)
             };
             Arc::new(LinkedAlert {
                 alert: alert.clone(),

@@ -72,15 +72,25 @@ pub(crate) fn object_of(inventory: &Inventory, alert: &Alert) -> Option<ObjectRe
     if alert.label("device_class").is_some() {
         return lookup.lvm_pool();
     }
-    if let Some(name) = alert.label("name") && lookup.is_about_app() {
+    if let Some(name) = alert.label("name")
+        && lookup.is_about_app()
+    {
         return lookup.application(name);
     }
-let labelled = lookup.by_kind_label().or_else(|| lookup.by_name_label());
-if labelled.is_some() { return labelled; }
-if lookup.is_about_node() && let Some(node) = lookup.node() { return Some(node); }
-let pod_or_service = lookup.pod().or_else(|| lookup.service());
-if pod_or_service.is_some() || lookup.names_a_workload() { return pod_or_service; }
-lookup.node()
+    let labelled = lookup.by_kind_label().or_else(|| lookup.by_name_label());
+    if labelled.is_some() {
+        return labelled;
+    }
+    if lookup.is_about_node()
+        && let Some(node) = lookup.node()
+    {
+        return Some(node);
+    }
+    let pod_or_service = lookup.pod().or_else(|| lookup.service());
+    if pod_or_service.is_some() || lookup.names_a_workload() {
+        return pod_or_service;
+    }
+    lookup.node()
 }
 
 /// Resolves an `id` of pve-exporter: `lxc/211`, `node/NODE` or `storage/NODE/STORAGE`. An id that
@@ -186,8 +196,10 @@ impl Lookup<'_> {
             self.exists(&object).then_some(object)
         };
         let Some(name) = self.alert.subject_label("name") else {
-            if !self.words.any("mcc mcd mcp machine") { return None; }
-let pool = self.alert.label("pool")?;
+            if !self.words.any("mcc mcd mcp machine") {
+                return None;
+            }
+            let pool = self.alert.label("pool")?;
             return find(Kind::MachineConfigPool, pool);
         };
         let kind = self.alert.label("kind");
@@ -219,8 +231,10 @@ let pool = self.alert.label("pool")?;
         };
         let of_exporter = || {
             let name = self.alert.label("pod")?;
-            if !name.contains("node-exporter") { return None; }
-let pod = self.inventory.pods.find(self.namespace, name)?;
+            if !name.contains("node-exporter") {
+                return None;
+            }
+            let pod = self.inventory.pods.find(self.namespace, name)?;
             self.reference(Kind::Node, pod.node.as_deref()?)
         };
         match named {
@@ -236,8 +250,10 @@ let pod = self.inventory.pods.find(self.namespace, name)?;
             return Some(name);
         }
         let reports_on_another = self.alert.label("exported_namespace").is_some();
-        if reports_on_another { return None; }
-let name = self.alert.label(label)?;
+        if reports_on_another {
+            return None;
+        }
+        let name = self.alert.label(label)?;
         let is_subject = self.words.any(TARGET_WORDS) || !is_exporter(name);
         is_subject.then_some(name)
     }

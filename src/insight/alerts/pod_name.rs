@@ -10,14 +10,20 @@ pub(super) fn workload_of_pod(
 ) -> Option<ObjectRef> {
     let existing = |kind: &str, name: &str| existing(inventory, kind, namespace, name);
     let (owner, suffix) = pod.rsplit_once('-')?;
-    let stateful_set = if is_number(suffix) { existing("StatefulSet", owner) } else { None };
+    let stateful_set = if is_number(suffix) {
+        existing("StatefulSet", owner)
+    } else {
+        None
+    };
     if stateful_set.is_some() || suffix.len() != 5 || !is_generated(suffix) {
         return stateful_set;
     }
     let deployment = || {
         let (name, hash) = owner.rsplit_once('-')?;
-        if hash.len() < 6 || !is_generated(hash) { return None; }
-existing("Deployment", name)
+        if hash.len() < 6 || !is_generated(hash) {
+            return None;
+        }
+        existing("Deployment", name)
     };
     existing("DaemonSet", owner)
         .or_else(|| existing("Job", owner))
@@ -28,8 +34,10 @@ existing("Deployment", name)
 /// Returns the CronJob that created a Job of this name.
 pub(super) fn cron_job_of(inventory: &Inventory, namespace: &str, job: &str) -> Option<ObjectRef> {
     let (name, minute) = job.rsplit_once('-')?;
-    if !is_number(minute) { return None; }
-existing(inventory, "CronJob", namespace, name)
+    if !is_number(minute) {
+        return None;
+    }
+    existing(inventory, "CronJob", namespace, name)
 }
 
 /// Returns a reference to an object, if it is in the inventory.

@@ -103,7 +103,13 @@ pub(super) fn is_symptom(topic: Option<Topic>, object: &ObjectRef, incident: &In
     // without a cause, the title ends with the state, as in `91 % full`
     let state = || incident.title.replace(&*incident.root.key.name, "");
     let cause = &*incident.cause;
-    let is_about = |causes: &[&str], state_words: &str| if is_known_cause(cause) {causes.contains(&cause)} else {Words::of(&state()).any(state_words)};
+    let is_about = |causes: &[&str], state_words: &str| {
+        if is_known_cause(cause) {
+            causes.contains(&cause)
+        } else {
+            Words::of(&state()).any(state_words)
+        }
+    };
     let is_host = matches!(&*object.kind, "Node" | "pve-node");
     match topic {
         Topic::Down if is_host => is_about(

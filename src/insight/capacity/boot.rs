@@ -23,7 +23,11 @@ pub(crate) fn boot_refusal(inventory: &Inventory, vm: &Vm) -> Option<String> {
         .collect();
     let estimate = estimated_pod(inventory, vm);
     // the present pod shows the exact requests, unless the template has changed since
-    let present = if vm.restart_required().is_none() { launchers.first().copied() } else { None };
+    let present = if vm.restart_required().is_none() {
+        launchers.first().copied()
+    } else {
+        None
+    };
     let next = present.or(estimate.as_ref())?;
     let snapshot = Snapshot::new(inventory);
     let mut simulation = Simulation::new(&snapshot);

@@ -44,7 +44,7 @@ pub(super) fn check_limits(
         .map(|placement| {
             let share = |share: Option<f64>| share.unwrap_or_default() * 100.0;
             let cpu = &placement.after.cpu;
-let memory = &placement.after.memory;
+            let memory = &placement.after.memory;
             format!(
                 "{} would have {:.0}% of its CPU and {:.0}% of its memory requested",
                 placement.after.label,

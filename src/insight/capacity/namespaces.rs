@@ -45,7 +45,7 @@ pub fn namespaces(inventory: &Inventory) -> Vec<NamespaceUse> {
         nodes.map(|node| node.allocatable.of(resource)).sum()
     };
     let cpu = allocatable("cpu");
-let memory = allocatable("memory");
+    let memory = allocatable("memory");
     let mut out: Vec<NamespaceUse> = sums
         .into_iter()
         .map(|(name, (totals, used))| NamespaceUse {

@@ -52,16 +52,16 @@ impl Share {
 /// The current and the maximum number of pods.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct PodCount {
-/// The pods that are counted against the maximum.
-pub current: usize,
-/// The allocatable number of pods.
-pub max: i64,
+    /// The pods that are counted against the maximum.
+    pub current: usize,
+    /// The allocatable number of pods.
+    pub max: i64,
 }
 
 impl std::fmt::Display for PodCount {
-fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-write!(f, "{}/{}", self.current, self.max)
-}
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{}/{}", self.current, self.max)
+    }
 }
 
 /// The capacity and allocation of one node.
@@ -157,7 +157,10 @@ pub fn blade(inventory: &Inventory, profile: &Profile, node: &Node) -> NodeCapac
             used: usage.map(|usage| usage.memory),
             ..Share::default()
         },
-        pods: PodCount { current: 0, max: node.allocatable.of("pods").value() },
+        pods: PodCount {
+            current: 0,
+            max: node.allocatable.of("pods").value(),
+        },
         ..NodeCapacity::default()
     };
     if let Some(totals) = inventory.requests_on(name) {
@@ -236,8 +239,8 @@ pub fn cluster(inventory: &Inventory, profile: &Profile, nodes: &[NodeCapacity])
     };
     for node in nodes {
         let mut cpu = node.cpu;
-let mut memory = node.memory;
-let mut pods = node.pods.max;
+        let mut memory = node.memory;
+        let mut pods = node.pods.max;
         if node.unavailable_reason(inventory).is_some() {
             cpu.allocatable = cpu.requested;
             memory.allocatable = memory.requested;

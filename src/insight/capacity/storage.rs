@@ -153,7 +153,7 @@ mod tests {
         let mut inventory = inventory();
         let mut profile = Profile::default();
         let gib = 1_u64 << 30;
-let found = first_class(&inventory, &profile);
+        let found = first_class(&inventory, &profile);
         assert_eq!((found.claims, found.unbound, found.given), (3, 1, 16 * gib));
         assert_eq!((found.modes.as_str(), found.fill), ("RWX", None));
 

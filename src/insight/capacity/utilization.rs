@@ -155,8 +155,10 @@ pub(crate) fn format_share(share: f64) -> String {
 
 /// The last sample of a pod outlives the pod's containers, so a finished pod has none.
 fn metrics<'a>(inventory: &'a Inventory, pod: &Pod) -> Option<&'a PodUsage> {
-    if pod.is_finished() { return None; }
-inventory.usage_of(&pod.meta.key)
+    if pod.is_finished() {
+        return None;
+    }
+    inventory.usage_of(&pod.meta.key)
 }
 
 fn is_running(pod: &Pod, container: &Container) -> bool {
@@ -168,7 +170,7 @@ fn is_running(pod: &Pod, container: &Container) -> bool {
 /// all sidecars.
 fn concurrent(pod: &Pod) -> impl Iterator<Item = &Container> {
     let init = &pod.spec.init_containers;
-let main = &pod.spec.containers;
+    let main = &pod.spec.containers;
     let running = init
         .iter()
         .position(|container| !container.is_sidecar() && is_running(pod, container));

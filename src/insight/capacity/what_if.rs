@@ -52,7 +52,7 @@ pub fn with_reserve(inventory: &Inventory, profile: &Profile, request: &Workload
     let losses: Vec<_> = losses.collect();
     let worse = losses.iter().map(|(before, after)| {
         let now = before.loss.stranded.len();
-let then = after.loss.stranded.len();
+        let then = after.loss.stranded.len();
         (then.saturating_sub(now), now, then, &after.loss.node)
     });
     let mut tighter = losses.iter().filter(|(before, after)| {
@@ -104,7 +104,7 @@ fn simulate<'s, 'a>(
     }
     let mut simulation = Simulation::new(snapshot);
     let replica = snapshot.incoming(pod);
-let mut preempted = Vec::new();
+    let mut preempted = Vec::new();
     let disks = Disks::of(inventory, request);
     for nth in 0..request.count {
         match simulation.schedule(&replica, Scoring::Spread, &|node| disks.refusal(node)) {

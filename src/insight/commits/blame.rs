@@ -116,11 +116,12 @@ impl Failure {
         now: Time,
     ) -> Self {
         let objects = involved(inventory, diagnosis, cause);
-let is_confirmed = cause.confidence >= confidence::CONFIRMED;
+        let is_confirmed = cause.confidence >= confidence::CONFIRMED;
         let evidence = || cause.evidence.iter().filter(|evidence| evidence.supports);
         let has_log = evidence().any(|evidence| evidence.from == Origin::Log);
         // Beside a log, the fields are only leads, such as what the last rollout changed.
-        let quotes = evidence().filter(|evidence| is_confirmed || !has_log || evidence.from == Origin::Log);
+        let quotes =
+            evidence().filter(|evidence| is_confirmed || !has_log || evidence.from == Origin::Log);
         let config = live
             .get(&objects[0])
             .map(references)
@@ -233,11 +234,14 @@ let is_confirmed = cause.confidence >= confidence::CONFIRMED;
         let delay = self
             .began
             .map(|began| began.duration_since(deployed).as_secs());
-if self.cause.fix.via != Via::Git { return None; }
-let mut named = Vec::new();
-let mut unnamed = Vec::new();
-for (object, manifest) in versions.after.iter() {
-            let is_among = |objects: &[ObjectRef]| objects.iter().any(|object| provides(manifest, object));
+        if self.cause.fix.via != Via::Git {
+            return None;
+        }
+        let mut named = Vec::new();
+        let mut unnamed = Vec::new();
+        for (object, manifest) in versions.after.iter() {
+            let is_among =
+                |objects: &[ObjectRef]| objects.iter().any(|object| provides(manifest, object));
             let is_own = is_among(&self.own);
             let is_rival =
                 object.kind == "Application" && self.cause.id == causes::SHARED_RESOURCE_CONFLICT;
@@ -259,10 +263,12 @@ for (object, manifest) in versions.after.iter() {
                 {
                     continue;
                 }
-                let is_named = if path.0.is_empty() {self.came_with(object, deployed)} else {
-                        self.exceeds_quota(object, &path, values)
-                            || self.names_difference(object, &path, values)
-                    };
+                let is_named = if path.0.is_empty() {
+                    self.came_with(object, deployed)
+                } else {
+                    self.exceeds_quota(object, &path, values)
+                        || self.names_difference(object, &path, values)
+                };
                 if is_named {
                     named.push((object.clone(), path));
                 } else if is_own && decides_behavior(&path) {
@@ -351,7 +357,10 @@ for (object, manifest) in versions.after.iter() {
                 [causes::DISK_FULL, causes::VOLUME_FILLING_UP].contains(&&*self.cause.id)
             }
             [.., "limits" | "requests", _] => {
-                self.cause.evidence.iter().any(|evidence| evidence.log.is_some())
+                self.cause
+                    .evidence
+                    .iter()
+                    .any(|evidence| evidence.log.is_some())
                     || [causes::OOM_KILLED, causes::CPU_THROTTLED].contains(&&*self.cause.id)
             }
             _ => false,

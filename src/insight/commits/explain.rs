@@ -286,12 +286,12 @@ impl GitTrace {
             (Some(commit), _) => {
                 commit.explain_namespace(cause);
                 let lines = commit.lines();
-let age = crate::text::seconds(
-                        now.duration_since(commit.at)
-                            .as_secs()
-                            .max(0)
-                            .unsigned_abs(),
-                    );
+                let age = crate::text::seconds(
+                    now.duration_since(commit.at)
+                        .as_secs()
+                        .max(0)
+                        .unsigned_abs(),
+                );
                 let lines = if lines.is_empty() {
                     String::new()
                 } else {
@@ -336,7 +336,8 @@ let age = crate::text::seconds(
 impl SyncDefect {
     fn explain(&self, cause: &mut Cause, runbooks: &Runbooks) {
         let place = describe(self.place.as_ref());
-let is_vague = (self.replaces_cause || VAGUE.contains(&&*cause.id)) && cause.id != self.cause;
+        let is_vague =
+            (self.replaces_cause || VAGUE.contains(&&*cause.id)) && cause.id != self.cause;
         if is_vague && let Some(runbook) = runbooks.get(self.cause) {
             cause.id = runbook.cause.clone();
             cause.runbook = runbook.id.clone();

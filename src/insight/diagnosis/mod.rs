@@ -258,15 +258,15 @@ fn concluded(
         .iter()
         .any(|found| found.cause == causes::DEPENDENCY_REFUSED);
     let (causes, grounds, checks) = if description == Description::Full || is_refused {
-            let causes = conclude::describe(cx, subject, fault, &mut findings);
-            let pairs = causes.iter().zip(findings);
-            let grounds = pairs.map(|(cause, finding)| Grounds::new(cx, cause, finding));
-            let grounds: Vec<Grounds> = grounds.collect();
-            (causes, grounds, std::mem::take(&mut cx.checks))
-        } else {
-            let causes = findings.iter().map(|found| conclude::headline(cx, found));
-            (causes.collect(), Vec::new(), Vec::new())
-        };
+        let causes = conclude::describe(cx, subject, fault, &mut findings);
+        let pairs = causes.iter().zip(findings);
+        let grounds = pairs.map(|(cause, finding)| Grounds::new(cx, cause, finding));
+        let grounds: Vec<Grounds> = grounds.collect();
+        (causes, grounds, std::mem::take(&mut cx.checks))
+    } else {
+        let causes = findings.iter().map(|found| conclude::headline(cx, found));
+        (causes.collect(), Vec::new(), Vec::new())
+    };
     let mut wanted = std::mem::take(&mut cx.wanted);
     wanted.sort();
     wanted.dedup();

@@ -184,7 +184,7 @@ pub(crate) fn needs(object: &Object) -> Vec<(&'static str, ObjectRef)> {
 /// Examines every object of some namespaces that no controller has made.
 pub(crate) fn foresee(case: &DiagnosisInput<'_>, namespaces: &BTreeSet<Text>) -> Vec<Foreseen> {
     let memo = Arc::default();
-let mut all = Vec::<Foreseen>::new();
+    let mut all = Vec::<Foreseen>::new();
     let objects = namespaces
         .iter()
         .flat_map(|namespace| case.inventory.objects_in(Some(namespace)));
@@ -281,32 +281,28 @@ fn compare(cx: &mut Context<'_>, object: &Object) {
     let Some(pod) = pod_of(object) else {
         return;
     };
-if !is_active(object) {
+    if !is_active(object) {
         return;
     }
     config_refs::missing_keys(cx, &pod);
     // The labels of a Job's pods are not in the inventory.
     if matches!(object, Object::Workload(_)) {
-for address in addresses::in_spec(&pod.spec)
-        .iter()
-    {
-        let inventory = cx.inventory();
-        if let Some(service) = address
-            .service(inventory, pod.meta.namespace())
-            .and_then(|key| inventory.services.get(&key))
-        {
-            let need = field(&object.reference(), &address.path(), &address.host);
-            network_policy::blocks(cx, &pod, service, address.port, need, confidence::STRONG);
+        for address in addresses::in_spec(&pod.spec).iter() {
+            let inventory = cx.inventory();
+            if let Some(service) = address
+                .service(inventory, pod.meta.namespace())
+                .and_then(|key| inventory.services.get(&key))
+            {
+                let need = field(&object.reference(), &address.path(), &address.host);
+                network_policy::blocks(cx, &pod, service, address.port, need, confidence::STRONG);
+            }
         }
     }
-}
 }
 
 fn described(cx: &Context<'_>, subject: &Object, finding: &Finding) -> Option<Foreseen> {
     let cause = &*finding.runbook;
-let fact = |name: &str| {
-        finding.facts.get(name).map_or("", String::as_str)
-    };
+    let fact = |name: &str| finding.facts.get(name).map_or("", String::as_str);
     if [
         causes::BACKEND_SERVICE_MISSING,
         causes::WEBHOOK_WITHOUT_SERVICE,

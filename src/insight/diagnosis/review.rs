@@ -89,7 +89,7 @@ fn probe_ports(cx: &Context<'_>, finding: &Finding) -> Option<Vec<(i32, String)>
         _ => return None,
     };
     let namespace = &finding.object.key.namespace;
-let name = finding.facts.get("pod")?;
+    let name = finding.facts.get("pod")?;
     let pod = cx.inventory().pods.find(namespace, name)?;
     let container = pod.spec.container(finding.facts.get("container")?)?;
     Some(probe_failures::candidate_ports(cx, pod, container, probe))

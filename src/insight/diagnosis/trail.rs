@@ -39,9 +39,13 @@ fn of_pod(case: &DiagnosisInput<'_>, pod: &Pod) -> Vec<String> {
         return lines;
     }
     if let Some(rollout) = revision::suspect(&Context::new(*case, &Arc::default()), pod) {
-        let state = if rollout.baseline_is_ready {"has a ready pod"} else {"came before it"};
+        let state = if rollout.baseline_is_ready {
+            "has a ready pod"
+        } else {
+            "came before it"
+        };
         let new = rollout.number;
-let old = rollout.baseline;
+        let old = rollout.baseline;
         let label = format!("revision {new} compared with revision {old}, which {state}");
         lines.extend(labelled(&label, &rollout.differences));
     }

@@ -59,7 +59,11 @@ impl Lesson {
             title: suggestion.cause.clone(),
             why: suggestion.explanation.clone(),
             steps: steps.filter(|text| !text.is_empty()).collect(),
-            object: if exists { object.reference.clone() } else { None },
+            object: if exists {
+                object.reference.clone()
+            } else {
+                None
+            },
             quotes: quotes.map(|quote| quote.text.clone()).collect(),
         }
     }
@@ -222,8 +226,12 @@ fn try_expression(
 /// or else to the kind of object.
 fn scope(inventory: &Inventory, evidence: &Evidence) -> (&'static str, String) {
     let Evidence { object, log, .. } = evidence;
-    let pod = if &*object.kind == "Pod" { inventory.pods.get(&object.key) } else { None };
-let Some(pod) = pod else {
+    let pod = if &*object.kind == "Pod" {
+        inventory.pods.get(&object.key)
+    } else {
+        None
+    };
+    let Some(pod) = pod else {
         return ("kind", regex::escape(&object.kind));
     };
     // an event or a status can be about any container
@@ -277,7 +285,7 @@ fn free_id(title: &str, is_taken: impl Fn(&str) -> bool) -> String {
         .collect();
     let stem = words.join("-").to_ascii_lowercase();
     let mut id = stem.clone();
-let mut number = 1;
+    let mut number = 1;
     while is_taken(&id) {
         number += 1;
         id = format!("{stem}-{number}");

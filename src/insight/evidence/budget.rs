@@ -84,7 +84,7 @@ fn size(piece: &Piece) -> usize {
 fn left_out(drafts: &[Draft], accepted: &[Option<Accepted>], max_bytes: usize) -> Vec<String> {
     let describe = |(draft, accepted): (&Draft, &Option<Accepted>)| {
         let id = clean(&draft.id);
-let all = draft.lines.len();
+        let all = draft.lines.len();
         match accepted.as_ref().map(|accepted| accepted.cut_lines) {
             Some(0) => None,
             Some(cut) => Some(format!("{id}: {cut} of {all} lines")),

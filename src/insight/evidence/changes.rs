@@ -61,7 +61,7 @@ impl Collector {
         all.extend(others.filter(|change| !change.kind.is_symptom()));
         let describe = |change: TimedChange| {
             let kind = change.kind.word();
-let object = change.object.short();
+            let object = change.object.short();
             let text = format!("{:.0} {kind} {object}: {}", change.at, change.what);
             (text, CHANGE + u8::from(change.kind.is_symptom()))
         };

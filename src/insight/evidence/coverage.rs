@@ -48,7 +48,7 @@ pub(super) fn names(namespace: &str, objects: &[ObjectRef]) -> Draft {
 /// Lists what was read and is empty, which a manifest shows only by what it lacks.
 pub(super) fn empty(inventory: &Inventory, related: &[Related]) -> Draft {
     let graph = Graph::new(inventory);
-let mut lines = Vec::new();
+    let mut lines = Vec::new();
     for found in related {
         let Some(object) = inventory.object(&found.object) else {
             continue;

@@ -132,7 +132,7 @@ impl Draft {
         }
         order.compact_sort_by_key(|at| self.lines[*at].rank);
         let mut kept = vec![false; self.lines.len()];
-let mut room = allowance;
+        let mut room = allowance;
         for at in order {
             let chain = std::iter::successors(Some(at), |at| self.lines[*at].parent);
             let needed: Vec<usize> = chain.take_while(|at| !kept[*at]).collect();

@@ -85,7 +85,7 @@ pub(super) fn incidents_and_alerts(
         let rank = objects.filter_map(distance).min()?;
         let since = incident.since.map(|since| format!(", since {since:.0}"));
         let root = incident.root.short();
-let since = since.unwrap_or_default();
+        let since = since.unwrap_or_default();
         let text = format!("{} ({root}{since}): {}", incident.title, incident.evidence);
         Some((rank, text))
     });

@@ -154,7 +154,7 @@ impl Collector {
         actions: &[TimedChange],
     ) -> Vec<Draft> {
         let inventory = input.inventory;
-let diagnosis = &self.diagnosis;
+        let diagnosis = &self.diagnosis;
         let mut drafts = findings::diagnosis(inventory, diagnosis);
         drafts.extend(self.objects(input, related));
         let histories = changes::histories(inventory, related);

@@ -30,13 +30,13 @@ impl Collector {
     pub(super) fn objects(&self, input: &DiagnosisInput<'_>, related: &[Related]) -> Vec<Draft> {
         let inventory = input.inventory;
         let mut drafts = Vec::new();
-let mut summaries = Vec::new();
-let mut writes = Vec::new();
+        let mut summaries = Vec::new();
+        let mut writes = Vec::new();
         let quoted = self.quoted_words();
         let is_quoted = |line: &str| words(line).any(|word| quoted.contains(word));
         for found in related {
             let body = self.manifest(&found.object);
-let object = inventory.object(&found.object);
+            let object = inventory.object(&found.object);
             let is_routine = |object: &&Object| self.is_routine(inventory, object, related);
             let routine = object.as_ref().filter(is_routine);
             let summary = |body| manifest::summary(&found.object, body);
@@ -103,10 +103,10 @@ let object = inventory.object(&found.object);
     /// Whether an object has nothing wrong, or only repeats the template of a workload that is shown.
     fn is_routine(&self, inventory: &Inventory, object: &Object, related: &[Related]) -> bool {
         let own = object.reference();
-let subject = &self.diagnosis.subject;
+        let subject = &self.diagnosis.subject;
         let owner = |child: &ObjectRef| {
             let child = inventory.object(child)?;
-let namespace = &own.key.namespace;
+            let namespace = &own.key.namespace;
             Some(inventory.owner_reference(child.meta().controller()?, namespace))
         };
         let is_shown = |owner: ObjectRef| {
@@ -136,7 +136,9 @@ pub(super) fn event_line(event: &Event, about: &str) -> Line {
         .unwrap_or_default();
     let level = if event.warning { "Warning" } else { "Normal" };
     let mut text = format!("{time}{about}{level} {}: {}", event.reason, event.message);
-    if event.count > 1 && let Some(first) = event.first {
+    if event.count > 1
+        && let Some(first) = event.first
+    {
         text += &format!("  [{} times since {first:.0}]", event.count);
     }
     if !event.reporter.is_empty() {
@@ -203,7 +205,11 @@ pub(super) fn logs(input: &DiagnosisInput<'_>, related: &[Related]) -> Vec<Draft
                 draft.title.push_str("; the previous log is the same");
             }
             // Errors say more than a manifest, and a log without any says less.
-            let distance = if draft.has_decisive_line() || found.distance <= 1 {found.distance.saturating_sub(1)} else {found.distance + 1};
+            let distance = if draft.has_decisive_line() || found.distance <= 1 {
+                found.distance.saturating_sub(1)
+            } else {
+                found.distance + 1
+            };
             drafts.push(Draft { distance, ..draft });
         }
     }

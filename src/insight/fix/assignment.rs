@@ -61,7 +61,7 @@ impl FromStr for Assignment {
             match text[..at].parse() {
                 Ok(path) => {
                     let path = with_whole_label(path);
-let text = text[at + 1..].into();
+                    let text = text[at + 1..].into();
                     return Ok(Self { path, text });
                 }
                 Err(_) if text.parse::<FieldPath>().is_ok() => {}
@@ -125,7 +125,7 @@ pub(super) fn edit_in_file(
 impl Assignment {
     fn edit(&self, target: &Target, replaced: Option<&str>) -> Result<FieldEdit, NoFix> {
         let path = self.path.clone();
-let live = target.at(&self.path);
+        let live = target.at(&self.path);
         if let Some((field, contents, name)) = self.within_string(target) {
             return self.edit_line(field, contents, &name, replaced, "with --replace");
         }
@@ -183,7 +183,7 @@ let live = target.at(&self.path);
         self.path.0.iter().enumerate().find_map(|(depth, step)| {
             let parent = FieldPath(self.path.0[..depth].to_vec());
             let new = key(step)?;
-let fields = target.at(&parent).as_object()?;
+            let fields = target.at(&parent).as_object()?;
             let near = fields.keys().find(|other| is_typo(new, other))?;
             (!fields.contains_key(new))
                 .then(|| format!("{new} is a new field beside {near}: check its spelling."))
@@ -204,7 +204,7 @@ let fields = target.at(&parent).as_object()?;
     /// Returns the value with the type that the field has, or else the type that it looks like.
     fn value(&self, live: &Value) -> Result<Value, NoFix> {
         let path = &self.path;
-let text = &*self.text;
+        let text = &*self.text;
         let is_collection = text.starts_with(['{', '[']);
         if self.is_string_entry() || live.is_string() && (is_collection || text.contains('\n')) {
             return Ok(text.into());

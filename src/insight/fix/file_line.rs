@@ -89,7 +89,8 @@ fn change<'t>(
         _ => part.to_owned(),
     };
     let parts: Vec<String> = new.unwrap_or_default().lines().map(shift).collect();
-    if let [only] = &parts[..] && let Some(new) = new
+    if let [only] = &parts[..]
+        && let Some(new) = new
         && *only == format!("{}{}", indentation(present), new.trim())
         && file.matches(old).count() == 1
     {
@@ -103,7 +104,11 @@ fn change<'t>(
     }
     let ending = &present[present.trim_end_matches(['\r', '\n']).len()..];
     let between = if ending.is_empty() { "\n" } else { ending };
-    let replacement = if parts.is_empty() {String::new()} else {parts.join(between) + ending};
+    let replacement = if parts.is_empty() {
+        String::new()
+    } else {
+        parts.join(between) + ending
+    };
     Ok(NewText::File(
         [lines[..at].concat(), replacement, lines[at + 1..].concat()].concat(),
     ))

@@ -175,7 +175,11 @@ fn refuse_unknown_container(target: &Target, path: &FieldPath) -> Result<(), NoF
 /// Refuses a variable with both a value and a reference.
 fn refuse_two_values(edited: &Value, path: &FieldPath) -> Result<(), NoFix> {
     let variable = FieldPath(path.0[..path.0.len().saturating_sub(1)].to_vec());
-    let has = |key: &str| variable.get(edited).is_some_and(|variable| !variable[key].is_null());
+    let has = |key: &str| {
+        variable
+            .get(edited)
+            .is_some_and(|variable| !variable[key].is_null())
+    };
     if has("value") && has("valueFrom") {
         return undecided(format!(
             "{variable} would have both value and valueFrom: also set one of them to null"

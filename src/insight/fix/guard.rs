@@ -63,7 +63,8 @@ fn is_guard(kind: &str, name: &str) -> bool {
 /// Whether Argo CD has found the guard in an Application's manifests.
 pub(crate) fn has_guard(app: &App) -> bool {
     let mut resources = app.resources.iter();
-    app.deploys_beside_itself() && resources.any(|resource| is_guard(&resource.kind, &resource.name) && !resource.prune)
+    app.deploys_beside_itself()
+        && resources.any(|resource| is_guard(&resource.kind, &resource.name) && !resource.prune)
 }
 
 /// Returns the Application that has the guard in Git.
@@ -144,8 +145,9 @@ pub(crate) fn check_project(app: &App, project: Option<&Value>) -> Result<(), Un
     let Some(spec) = project.map(|project| &project["spec"]) else {
         return refuse("could not be read");
     };
-    let matches =
-        |pattern: &Value, name| Pattern::new(text(pattern)).is_ok_and(|pattern| pattern.matches(name));
+    let matches = |pattern: &Value, name| {
+        Pattern::new(text(pattern)).is_ok_and(|pattern| pattern.matches(name))
+    };
     let lists = |list: &str, kind, name| {
         items(&spec[list]).iter().any(|entry| {
             matches(&entry["group"], GROUP)
@@ -192,7 +194,9 @@ pub(crate) fn check_nothing_pending(inventory: &Inventory, app: &App) -> Result<
     };
     let pending = |other: &App| {
         let auto = other.auto_sync?;
-if !shares_branch(other) { return None; }
+        if !shares_branch(other) {
+            return None;
+        }
         let waiting = other.resources.iter().find(|resource| {
             resource.sync == SyncStatus::OutOfSync
                 && (auto.prune || !resource.prune)

@@ -137,7 +137,11 @@ fn path_of(container: &TemplateContainer<'_>, mount: &Value) -> FieldPath {
 
 /// The API server accepts `Bidirectional` only for a privileged container.
 fn propagation_of(container: &TemplateContainer<'_>) -> &'static str {
-    if container.is_privileged() {SENDS} else {RECEIVES}
+    if container.is_privileged() {
+        SENDS
+    } else {
+        RECEIVES
+    }
 }
 
 /// Returns the path of a mount relative to `parent`, if it is at or below it.

@@ -58,5 +58,5 @@ pub(super) fn choose(
 pub(super) fn only<T>(items: impl IntoIterator<Item = T>) -> Option<T> {
     let mut items = items.into_iter();
     let first = items.next()?;
-items.next().is_none().then_some(first)
+    items.next().is_none().then_some(first)
 }

@@ -46,9 +46,13 @@ pub(crate) fn for_class(
     let target = Target::read(inventory, manifest, object)?;
     let path = FieldPath::of(&["metadata", "annotations", SYNC_OPTIONS]);
     let mut edits = vec![set(FieldPath::of(&["reclaimPolicy"]), RETAIN)];
-    edits.extend(
-        without_forcing(text(target.at(&path))).map(|rest| if rest.is_empty() {remove(path.clone())} else {set(path.clone(), rest)}),
-    );
+    edits.extend(without_forcing(text(target.at(&path))).map(|rest| {
+        if rest.is_empty() {
+            remove(path.clone())
+        } else {
+            set(path.clone(), rest)
+        }
+    }));
     let command = format!(
         "`redbutton fix {} --push`",
         shell_word(&format!("sc/{name}"))

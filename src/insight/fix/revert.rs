@@ -275,7 +275,11 @@ fn describe(
             short_revision(&commit.id)
         )
     };
-    let what = if fields.iter().all(|(_, path)| path.0.is_empty()) {names} else {"the changed fields".into()};
+    let what = if fields.iter().all(|(_, path)| path.0.is_empty()) {
+        names
+    } else {
+        "the changed fields".into()
+    };
     let reason = format!(
         "{}. This returns {what} to {}. Changes to other objects stay.",
         commit.sentence(),
@@ -345,7 +349,9 @@ pub(crate) fn for_undo(
     let fields = fields
         .filter(|(object, path)| {
             *object == undo.workload && path.key_names().starts_with(&TEMPLATE)
-                || generated.iter().any(|config| is_rendered_as(config, object))
+                || generated
+                    .iter()
+                    .any(|config| is_rendered_as(config, object))
         })
         .collect();
     let summary = format!(
@@ -387,7 +393,7 @@ fn with_revert(
             after: new,
         } = versions.map(|objects| path.get(objects.get(object)?));
         let name = label(object);
-let is_pvc = object.kind == Kind::Claim.as_str();
+        let is_pvc = object.kind == Kind::Claim.as_str();
         let note = match (&path.key_names()[..], old, new) {
             ([], None, Some(added)) => {
                 let is_safe = REMOVABLE.contains(&&*object.kind) && added["metadata"]["finalizers"].is_null();

@@ -63,7 +63,7 @@ fn lines(contents: &str) -> Vec<Line<'_>> {
     // The indentation and the position in `lines` of each open block.
     let mut blocks: Vec<(usize, usize)> = Vec::new();
     let mut section = None;
-let mut offset = 0;
+    let mut offset = 0;
     for text in contents.split_inclusive('\n') {
         offset += text.len();
         let code = text.trim_start();
@@ -118,8 +118,8 @@ fn split(code: &str) -> Option<(&str, &str, &str)> {
     let rest = rest.trim_start_matches(BLANKS);
     Some(match rest.chars().next() {
         Some(quote) if QUOTES.contains(&quote) => {
-        let (value, _) = rest[1..].split_once(quote)?;
-        (key, &rest[1..], value)
+            let (value, _) = rest[1..].split_once(quote)?;
+            (key, &rest[1..], value)
         }
         _ => {
             let value = rest.split(" #").next()?.trim_end();

@@ -94,7 +94,7 @@ impl Target {
             return Ok(Self { object, manifest });
         };
         let kind = text(&owner["kind"]);
-let name = text(&owner["name"]);
+        let name = text(&owner["name"]);
         Err(match kind {
             "Node" => NoFix::NotInGit {
                 place: format!("on node {name}"),
@@ -143,7 +143,7 @@ let name = text(&owner["name"]);
         let is_immutable = matches!(&*self.object.kind, "Pod" | "Job");
         let note = is_immutable.then(|| {
             let kind = &self.object.kind;
-let name = self.name();
+            let name = self.name();
             format!("Most of a {kind}'s spec is immutable: delete {name} so that it is recreated.")
         });
         Proposal {

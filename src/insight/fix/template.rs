@@ -59,7 +59,11 @@ impl Target {
 
     /// Names a container in a summary: `web`, or `web/proxy` if the pod has several.
     pub(super) fn label(&self, container: &str) -> String {
-        if container == self.name() || self.containers().count() == 1 {self.name().to_owned()} else {format!("{}/{container}", self.name())}
+        if container == self.name() || self.containers().count() == 1 {
+            self.name().to_owned()
+        } else {
+            format!("{}/{container}", self.name())
+        }
     }
 
     /// Returns `stem`, with a number added if a volume has that name.

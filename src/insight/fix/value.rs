@@ -32,7 +32,9 @@ impl Proposal {
     /// value.
     pub(crate) fn with_value(&self, text: &str) -> Result<Self, ValueError> {
         let text = text.trim();
-        if is_bytes(text) && let Some(reordered) = self.with_memory_first() {
+        if is_bytes(text)
+            && let Some(reordered) = self.with_memory_first()
+        {
             return reordered.with_value(text);
         }
         let (path, old) = self.scalar().ok_or(ValueError::NoValue)?;
@@ -88,8 +90,10 @@ impl Proposal {
                 .iter()
                 .position(|edit| edit.path.0.last() == Some(&key))
         };
-        if position("cpu") != Some(0) { return None; }
-let memory = position("memory")?;
+        if position("cpu") != Some(0) {
+            return None;
+        }
+        let memory = position("memory")?;
         let mut reordered = self.clone();
         reordered.edits.swap(0, memory);
         Some(reordered)

@@ -48,9 +48,11 @@ impl<'a> FuseMount<'a> {
                 .filter(|mount| Path::new(&command.directory).starts_with(&*mount.path))
                 .max_by_key(|mount| mount.path.len())
         } else {
-let sent = sent_mounts(spec, container).next()?;
-if !PROGRAMS.into_iter().any(runs) { return None; }
-Some(sent)
+            let sent = sent_mounts(spec, container).next()?;
+            if !PROGRAMS.into_iter().any(runs) {
+                return None;
+            }
+            Some(sent)
         };
         Some(Self {
             container,

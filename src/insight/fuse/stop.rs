@@ -38,7 +38,10 @@ impl StopHook {
     /// present grace period.
     pub(crate) fn uploading(directory: &str, cache: Option<&str>, grace: Option<i64>) -> Self {
         let grace = grace.unwrap_or_default().max(GRACE_SECONDS);
-        let cache = cache.map_or_else(|| DEFAULT_CACHE.to_owned(), |cache| shell_word(cache).to_string());
+        let cache = cache.map_or_else(
+            || DEFAULT_CACHE.to_owned(),
+            |cache| shell_word(cache).to_string(),
+        );
         let script = format!(
             r#"left={}; while [ $((left -= 1)) -gt 0 ] && grep -rqs '"Dirty": true' {cache}/vfsMeta; do sleep 1; done; {}"#,
             grace - RESERVE_SECONDS,
@@ -53,7 +56,7 @@ impl StopHook {
     /// The hook for an existing mount, unless its spec does not show where its uploads wait.
     pub(crate) fn of(spec: &PodSpec, mount: &FuseMount<'_>) -> Option<Self> {
         let command = mount.command.as_ref()?;
-let container = mount.container;
+        let container = mount.container;
         let directory = &command.directory;
         let mut variables = container.env.iter();
         let variable = variables.find(|variable| variable.name == "RCLONE_VFS_CACHE_MODE");

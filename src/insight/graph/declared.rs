@@ -27,7 +27,7 @@ impl Graph<'_> {
     /// owners.
     pub(super) fn declared(&self, object: &Object, relation: Relation) -> Vec<ObjectRef> {
         let inventory = self.inventory;
-let meta = object.meta();
+        let meta = object.meta();
         let namespace = meta.namespace();
         let at = |kind: &str, name: &str| self.locate(kind, namespace, name);
         let known = |kind: Kind, name: &Text| at(kind.as_str(), name);
@@ -180,8 +180,8 @@ let meta = object.meta();
                 }
                 value["name"].as_str()
             }
-_ if field.ends_with("Name") => value.as_str(),
-_ => None,
+            _ if field.ends_with("Name") => value.as_str(),
+            _ => None,
         };
         let Some(name) = name else { return };
         let kind = value["kind"]

@@ -108,10 +108,12 @@ impl<'a> Graph<'a> {
         match self.inventory.any_object(source) {
             Some(owner) if relation == Relation::Owns => {
                 let uid = &owner.meta().uid;
-let mut owned = Vec::new();
-if !uid.is_empty() { owned.extend(self.inventory.pods_owned_by(uid).map(|pod| pod.reference())); }
-owned.extend(self.declarers(scope(source), source, relation));
-owned
+                let mut owned = Vec::new();
+                if !uid.is_empty() {
+                    owned.extend(self.inventory.pods_owned_by(uid).map(|pod| pod.reference()));
+                }
+                owned.extend(self.declarers(scope(source), source, relation));
+                owned
             }
             Some(object) => self.declared(&object, relation),
             None => Vec::new(),

@@ -91,7 +91,7 @@ impl Graph<'_> {
     /// Returns the neighbours that selectors, or objects in between, lead to.
     fn by_kind(&self, object: &Object) -> Vec<Neighbour> {
         let inventory = self.inventory;
-let namespace = object.meta().namespace();
+        let namespace = object.meta().namespace();
         let selecting = |labels: &Labels| {
             let services = inventory.services.in_namespace(namespace);
             let services =
@@ -133,7 +133,7 @@ let namespace = object.meta().namespace();
             .map(|object| &object.meta().uid)
             .filter(|uid| !uid.is_empty());
         let mut found = Vec::new();
-let mut owned = Vec::new();
+        let mut owned = Vec::new();
         for other in self.inventory.objects_in(scope(target)) {
             if other
                 .meta()

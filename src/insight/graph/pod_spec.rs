@@ -35,7 +35,7 @@ pub(crate) fn spec_of(object: &Object) -> Option<&PodSpec> {
 /// Returns the relation, kind, name and need of each object that a spec names.
 pub(super) fn uses(spec: &PodSpec) -> Vec<(Relation, &'static str, &str, Need)> {
     let mut named = Vec::new();
-let mut mounted = Vec::new();
+    let mut mounted = Vec::new();
     for container in spec.all_containers() {
         named.extend(container.env.iter().filter_map(|env| match &env.value {
             EnvValue::ConfigMap(name, _, optional) => Some((RefersTo, CONFIG_MAP, name, *optional)),
@@ -70,9 +70,13 @@ let mut mounted = Vec::new();
     );
     named.push((RefersTo, "PriorityClass", &spec.priority_class, false));
     named.push((RefersTo, "RuntimeClass", &spec.runtime_class, false));
-    let named = named
-        .into_iter()
-        .map(|(by, kind, name, optional)| if optional {(by, kind, name.as_str(), Need::Optional)} else {(by, kind, name.as_str(), Need::Required)});
+    let named = named.into_iter().map(|(by, kind, name, optional)| {
+        if optional {
+            (by, kind, name.as_str(), Need::Optional)
+        } else {
+            (by, kind, name.as_str(), Need::Required)
+        }
+    });
     let pulls = spec.pull_secrets.iter();
     let pulls = pulls.map(|name| (RefersTo, SECRET, name.as_str(), Need::ImagePull));
     let account = spec.service_account_name();

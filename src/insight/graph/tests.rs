@@ -109,7 +109,7 @@ fn every_relation_is_walked_in_both_directions() {
         ("StatefulSet/shop/db", DeployedBy, "Application/argocd/shop"),
     ] {
         let source = at(source);
-let target = at(target);
+        let target = at(target);
         assert!(
             graph.targets(&source, relation).contains(&target),
             "{source} to {target}"
@@ -147,7 +147,7 @@ fn evidence_reaches_what_is_called_and_not_what_shares_a_class() {
 fn outlasts_changes(rule: impl Fn(&DiagnosisInput<'_>, &Graph<'_>) -> bool) -> [bool; 2] {
     [true, false].map(|is_service| {
         let mut dump = cluster();
-let indexes = Arc::default();
+        let indexes = Arc::default();
         let stamp = with_case(&dump, |case| {
             let recording = Recording::new(case);
             let run = |case: &DiagnosisInput<'_>| {
@@ -162,14 +162,16 @@ let indexes = Arc::default();
                 .stamp(case, &Default::default(), &"shop".into())
         });
         let key = Key::new("books", "ledger");
-        if is_service {dump
-                .inventory
+        if is_service {
+            dump.inventory
                 .apply(Update::Changes(vec![ObjectChange::Gone(
                     Kind::Service,
                     key,
-                )]))} else {dump
-                .logs
-                .put(LogKey::of(&key, &"a".into(), false), Ok("up".into()))}
+                )]))
+        } else {
+            dump.logs
+                .put(LogKey::of(&key, &"a".into(), false), Ok("up".into()))
+        }
         with_case(&dump, |case| {
             stamp.is_current(case, &Default::default(), false)
         })

@@ -19,16 +19,20 @@ fn is_measured(guest: &Guest) -> bool {
 
 /// The use of a running container's root disk, and its level.
 pub(crate) fn root_disk(guest: &Guest) -> Option<(Fill, Level)> {
-    if !is_measured(guest) { return None; }
-let fill = Fill::of(guest.disk, guest.disk_max)?;
+    if !is_measured(guest) {
+        return None;
+    }
+    let fill = Fill::of(guest.disk, guest.disk_max)?;
     let level = Level::of(Some(fill.share()), DISK_NEARLY_FULL, DISK_FULL);
     Some((fill, level))
 }
 
 /// The use of a running container's memory, and its level.
 pub(crate) fn memory(guest: &Guest) -> Option<(Fill, Level)> {
-    if !is_measured(guest) { return None; }
-let fill = Fill::of(guest.memory, guest.memory_max)?;
+    if !is_measured(guest) {
+        return None;
+    }
+    let fill = Fill::of(guest.memory, guest.memory_max)?;
     let level = Level::of(Some(fill.share()), MEMORY_FULL, f64::INFINITY);
     Some((fill, level))
 }
@@ -147,11 +151,14 @@ pub(crate) fn components(state: &PveState, node: &str, profile: &Profile) -> Vec
     });
     let level = |fill: Option<Fill>| {
         let warning = bounds.storage_warning;
-let critical = bounds.storage_critical;
+        let critical = bounds.storage_critical;
         fill.map(|fill| Level::of(Some(fill.share()), warning, critical))
     };
     let thin_pools = found(&host.thin_pools).iter().map(|pool| {
-        let mut storages = state.storages.iter().filter(|storage| *storage.node == *node);
+        let mut storages = state
+            .storages
+            .iter()
+            .filter(|storage| *storage.node == *node);
         let has_storage = storages.any(|storage| storage.pool.as_ref() == Some(&pool.name));
         let data_level = level(pool.data);
         let metadata_level = level(pool.metadata);
@@ -175,7 +182,13 @@ let critical = bounds.storage_critical;
         noun: "disk",
         name: disk.path.clone(),
         state: disk.describe(),
-        level: disk.is_healthy().map(|is_healthy| if is_healthy {Level::Ok} else {Level::Critical}),
+        level: disk.is_healthy().map(|is_healthy| {
+            if is_healthy {
+                Level::Ok
+            } else {
+                Level::Critical
+            }
+        }),
         blocks_writes: false,
         shows_in_storage: false,
     });

@@ -122,7 +122,11 @@ pub(crate) fn later<'a>(
 pub(crate) fn labelled_series(meta: &Meta) -> Option<Series<'_>> {
     let value = |label: &str| meta.labels.get(label).map(|value| &**value);
     let named = |label: &'static str| Some((label, value(label)?));
-    let numbered = |label: &'static str| value(label)?.rsplit_once('-').map(|(name, _)| (label, name));
+    let numbered = |label: &'static str| {
+        value(label)?
+            .rsplit_once('-')
+            .map(|(name, _)| (label, name))
+    };
     let (label, name) = SERIES_LABELS
         .into_iter()
         .find_map(named)

@@ -298,8 +298,8 @@ fn own_status(object: &Custom, now: Time) -> Status {
             .iter()
             .any(|condition| condition.reason == "RollingOut");
     let mut problems = Vec::new();
-let mut progressing = is_rolling_out;
-let mut healthy = false;
+    let mut progressing = is_rolling_out;
+    let mut healthy = false;
     for condition in conditions(object) {
         let verdict = match condition.verdict() {
             Verdict::Bad if is_rolling_out && POSITIVE.contains(&condition.kind) => {

@@ -91,7 +91,7 @@ pub(crate) fn job(inventory: &Inventory, job: &Job) -> bool {
         return false;
     };
     let namespace = job.meta.namespace();
-let created = job.meta.created.time();
+    let created = job.meta.created.time();
     let succeeded = inventory
         .cron_jobs
         .find(namespace, &owner.name)

@@ -148,9 +148,13 @@ pub(crate) fn coverage(inventory: &Inventory, now: Time) -> Coverage {
     let mut unchecked: Vec<_> = backends
         .map(|entry| (entry.name(), entry.reason.clone()))
         .collect();
-    let no_cluster = if inventory.has_cluster() {record
+    let no_cluster = if inventory.has_cluster() {
+        record
             .cluster_failure()
-            .map(|_| "the API server could not be read")} else {Some("no kubeconfig")};
+            .map(|_| "the API server could not be read")
+    } else {
+        Some("no kubeconfig")
+    };
     if let Some(reason) = no_cluster {
         unchecked.insert(0, ("Kubernetes objects".into(), reason.into()));
         return Coverage {
@@ -169,12 +173,16 @@ pub(crate) fn coverage(inventory: &Inventory, now: Time) -> Coverage {
             && inventory.is_dump()
             && *inventory.freshness(**kind) == Freshness::NotConfigured
     });
-    unchecked.extend(
-        left_out.map(|kind| if inventory.is_only_described(*kind) {(
+    unchecked.extend(left_out.map(|kind| {
+        if inventory.is_only_described(*kind) {
+            (
                 format!("other {}", kind.plural_group()),
                 "not collected".to_owned(),
-            )} else {(kind.plural_group(), "not collected".to_owned())}),
-    );
+            )
+        } else {
+            (kind.plural_group(), "not collected".to_owned())
+        }
+    }));
     let mut checked = checked_by_rules(inventory);
     let mut uncovered_kinds = BTreeSet::new();
     for object in inventory.custom_objects() {

@@ -72,7 +72,7 @@ impl<'a> IncidentBuilder<'a> {
     /// Creates an incident for a symptom whose cause is unknown.
     pub(super) fn add_unexplained(&mut self, symptom: &Symptom) {
         let object = &symptom.object;
-let cause = Text::from(UNEXPLAINED);
+        let cause = Text::from(UNEXPLAINED);
         let incident = Incident {
             id: format!("{}:{}", object.short(), symptom.what).into(),
             severity: severity(symptom),
@@ -106,8 +106,12 @@ let cause = Text::from(UNEXPLAINED);
         let mut pod_causes = diagnosis.causes[1..]
             .iter()
             .filter(|cause| cause.object == first.object || cause.object.kind == "Node");
-let first = match pod_causes
-            .next() { Some(of_pod) if first.id == causes::WAIT_FOR_FIRST_CONSUMER_CONSUMER_UNSCHEDULABLE => of_pod, _ => first, };
+        let first = match pod_causes.next() {
+            Some(of_pod) if first.id == causes::WAIT_FOR_FIRST_CONSUMER_CONSUMER_UNSCHEDULABLE => {
+                of_pod
+            }
+            _ => first,
+        };
         let own = HostFault::of(symptom).and_then(|fault| {
             diagnosis
                 .causes
@@ -220,7 +224,11 @@ let first = match pod_causes
             } else {
                 &incident.root
             };
-            let same_site = if only_quotes(incident) { by_site.get(&group.site) } else { None };
+            let same_site = if only_quotes(incident) {
+                by_site.get(&group.site)
+            } else {
+                None
+            };
             let parent = same_site.copied().or_else(|| {
                 let objects = std::iter::once(failing).chain(&group.leads_to);
                 objects
@@ -228,8 +236,10 @@ let first = match pod_causes
                     .find(is_other)
             });
             let parent = parent.or_else(|| {
-                if wholes.len() != 1 { return None; }
-let whole = wholes.first()?.as_ref()?;
+                if wholes.len() != 1 {
+                    return None;
+                }
+                let whole = wholes.first()?.as_ref()?;
                 let at = *by_whole.get(whole)?;
                 is_same_failure(whole, incident, &merged[at].incident).then_some(at)
             });
@@ -304,7 +314,11 @@ fn of_guest<'d>(symptom: &Symptom, diagnosis: &'d Diagnosis) -> Option<&'d Cause
         return None;
     }
     let mut causes = diagnosis.causes.iter();
-    if pve_health::is_failed_backup(symptom) {causes.find(|cause| cause.id == causes::PVE_BACKUP_FAILED || quotes_backup(cause))} else {causes.find(|cause| cause.id != causes::PVE_BACKUP_FAILED)}
+    if pve_health::is_failed_backup(symptom) {
+        causes.find(|cause| cause.id == causes::PVE_BACKUP_FAILED || quotes_backup(cause))
+    } else {
+        causes.find(|cause| cause.id != causes::PVE_BACKUP_FAILED)
+    }
 }
 
 /// Returns the VM, or the run of a pipeline, that an object is or is a part of.
@@ -409,7 +423,12 @@ impl Group {
 
 /// Whether a cause shows only in the log of a container that ended, and the pod is ready again.
 pub(super) fn is_past(inventory: &Inventory, cause: &Cause) -> bool {
-    let logs = || cause.evidence.iter().filter_map(|evidence| evidence.log.as_ref());
+    let logs = || {
+        cause
+            .evidence
+            .iter()
+            .filter_map(|evidence| evidence.log.as_ref())
+    };
     logs().next().is_some_and(|first| {
         let pod = inventory.pods.find(&first.namespace, &first.pod);
         pod.is_some_and(|pod| pod.is_ready())
@@ -419,7 +438,11 @@ pub(super) fn is_past(inventory: &Inventory, cause: &Cause) -> bool {
 
 /// The title of a cause, which says so if the cause may be gone.
 fn title(inventory: &Inventory, cause: &Cause) -> String {
-    if is_past(inventory, cause) {format!("{} (at the last crash; ready now)", cause.title)} else {cause.title.clone()}
+    if is_past(inventory, cause) {
+        format!("{} (at the last crash; ready now)", cause.title)
+    } else {
+        cause.title.clone()
+    }
 }
 
 /// Returns the confidence in an incident's cause, or 0 if the cause is unknown.
@@ -449,7 +472,7 @@ fn severity(symptom: &Symptom) -> Severity {
 /// The name of an object at the start of a title.
 fn label(object: &ObjectRef) -> String {
     let location = &object.key.namespace;
-let name = &object.key.name;
+    let name = &object.key.name;
     match &*object.kind {
         "Application" => format!("{name}:"),
         "Node" => format!("node {name}:"),

@@ -212,7 +212,7 @@ mod tests {
         for overhead in [1, 40, 2000].map(Duration::from_millis) {
             let mut share = CpuShare::default();
             let mut busy = Duration::ZERO;
-let mut elapsed = Duration::ZERO;
+            let mut elapsed = Duration::ZERO;
             for _ in 0..200 {
                 let took = share.available() + overhead;
                 share.spend(took);
@@ -240,8 +240,8 @@ let mut elapsed = Duration::ZERO;
     fn a_change_in_another_namespace_that_was_read_waits() {
         let mut cluster = Cluster::new();
         let mut inputs = Inputs::default();
-let memo = Memo::default();
-let start = cluster.now;
+        let memo = Memo::default();
+        let start = cluster.now;
         inputs.reads.add_namespace("team-1");
         let stamps = ["team-0", "team-1"]
             .map(|own| cluster.with_case(|case| inputs.clone().stamp(case, &memo, &own.into())));

@@ -13,7 +13,11 @@ impl Scan {
         };
         let incidents = self.incidents.iter().filter(has_subject);
         let listed: Vec<&Cause> = incidents.filter_map(|own| self.cause_of(own)).collect();
-        let own = if diagnosis.fault { diagnosis.first() } else { None };
+        let own = if diagnosis.fault {
+            diagnosis.first()
+        } else {
+            None
+        };
         let same = own.and_then(|own| listed.iter().find(|cause| cause.id == own.id));
         let (cause, at) = match (own.zip(same), listed.first()) {
             // Another object of the incident has the evidence that decides how certain it is.

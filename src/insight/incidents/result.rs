@@ -128,8 +128,11 @@ impl Scan {
         else {
             return;
         };
-        let incident = self.incidents.iter_mut().find(|it| {
-            it.subject == *subject && found.first().is_some_and(|cause| cause.id == it.cause)
+        let incident = self.incidents.iter_mut().find(|incident| {
+            incident.subject == *subject
+                && found
+                    .first()
+                    .is_some_and(|cause| cause.id == incident.cause)
         });
         Arc::make_mut(found).add_trace(trace.clone(), runbooks, now);
         if let Some((incident, cause)) = incident.zip(found.first()) {

@@ -77,7 +77,11 @@ impl Cache {
         also: &[ObjectRef],
         slice: Option<Slice>,
     ) -> Scan {
-        self.description = if is_large(case.inventory) {Description::Brief} else {Description::Full};
+        self.description = if is_large(case.inventory) {
+            Description::Brief
+        } else {
+            Description::Full
+        };
         self.slice = slice;
         let mut scan = self.scan(case, also);
         scan.is_behind = self.slice.take().is_some_and(|slice| slice.has_refused());
@@ -114,7 +118,11 @@ impl Cache {
         let mut scan = self.scan_without_losses(case, &[]);
         // The causes that it may take over are shown, so they need their description.
         for subject in scan.subjects_around(&conclusion.subject) {
-            let full = if subject == conclusion.subject {Some(conclusion.clone())} else {self.compute(case, &subject)};
+            let full = if subject == conclusion.subject {
+                Some(conclusion.clone())
+            } else {
+                self.compute(case, &subject)
+            };
             scan.diagnoses
                 .extend(full.map(|full| (subject, Arc::new(full))));
         }
@@ -176,7 +184,11 @@ impl Cache {
         case: &DiagnosisInput<'_>,
         mut symptoms: Vec<Symptom>,
     ) -> Vec<Examined> {
-        let groups = if self.shares_replicas {replicas::alike(case, &mut symptoms, |pod| self.knows(pod))} else {Vec::new()};
+        let groups = if self.shares_replicas {
+            replicas::alike(case, &mut symptoms, |pod| self.knows(pod))
+        } else {
+            Vec::new()
+        };
         let mut subjects: Vec<_> = symptoms.iter().map(|symptom| &symptom.object).collect();
         let replicas: BTreeSet<&usize> = groups.iter().flat_map(|group| &group.others).collect();
         let own = (0..subjects.len()).filter(|at| !replicas.contains(at));

@@ -259,8 +259,11 @@ fn is_template(secret: &Value) -> bool {
     for field in ["data", "stringData"] {
         for (name, value) in secret[field].as_object().into_iter().flatten() {
             let decoded = base64::engine::general_purpose::STANDARD.decode(text(value));
-let content = match decoded { Ok(bytes) if field == "data" => String::from_utf8_lossy(&bytes).into_owned(), _ => text(value).into(), };
-values.push((name, content));
+            let content = match decoded {
+                Ok(bytes) if field == "data" => String::from_utf8_lossy(&bytes).into_owned(),
+                _ => text(value).into(),
+            };
+            values.push((name, content));
         }
     }
     let (filled, literal): (Vec<_>, Vec<_>) = values.iter().partition(|(_, value)| {

@@ -86,10 +86,13 @@ impl Judgement {
     /// absent.
     #[must_use]
     pub fn gaps(&self) -> Vec<String> {
-        let unchecked = self
-            .not_judged
-            .iter()
-            .map(|gap| if gap.rules.is_empty() {format!("not checked: {}", gap.why)} else {format!("not checked: {} ({})", gap.why, gap.rules.join(", "))});
+        let unchecked = self.not_judged.iter().map(|gap| {
+            if gap.rules.is_empty() {
+                format!("not checked: {}", gap.why)
+            } else {
+                format!("not checked: {} ({})", gap.why, gap.rules.join(", "))
+            }
+        });
         let absent = (!self.absent.is_empty()).then(|| {
             let kinds = self.absent.join(", ");
             format!("assumed absent, as the dump has none: {kinds}")

@@ -120,7 +120,7 @@ fn is_placeholder(value: &str) -> bool {
 /// Whether a setting that ends in `SECRET` seems to hold the name of a Secret.
 fn may_name_secret(name: &str, value: &str) -> bool {
     let name = normalize(name);
-let upper = value.to_uppercase();
+    let upper = value.to_uppercase();
     let name = name.strip_suffix("_KEY").unwrap_or(&name);
     let Some(subject) = name.strip_suffix("_SECRET") else {
         return false;

@@ -19,7 +19,7 @@ const CONFIG_MAPS: [&str; 2] = ["kube-root-ca.crt", "openshift-service-ca.crt"];
 pub(super) fn is_created_by_platform(cx: &PolicyContext<'_>, object: &Object) -> bool {
     let meta = object.meta();
     let namespace = &*meta.key.namespace;
-let name = &*meta.key.name;
+    let name = &*meta.key.name;
     if has_word(TRANSIENT_KINDS, object.kind()) || meta.carries_machine() {
         return true;
     }

@@ -111,7 +111,9 @@ impl<'a> PolicyWorkload<'a> {
         mut change: Value,
     ) -> String {
         let mut entry = json!({"name": &*container.name});
-        if let Some(fields) = change.as_object_mut() && let Some(into) = entry.as_object_mut() {
+        if let Some(fields) = change.as_object_mut()
+            && let Some(into) = entry.as_object_mut()
+        {
             into.append(fields);
         }
         self.patch_pod_spec(json!({container_kind.field(): [entry]}))
@@ -138,7 +140,7 @@ pub(super) fn workloads<'a>(
     all.extend(job_workloads(inventory, &in_scope));
     for workload in &mut all {
         let namespace = &workload.meta.key.namespace;
-let name = &workload.meta.key.name;
+        let name = &workload.meta.key.name;
         let own = pods.remove(&(namespace.clone(), workload.kind, name.clone()));
         workload.pods = own.unwrap_or_default();
     }

@@ -35,8 +35,10 @@ fn refusal(live: &Inventory, object: &Object) -> Option<String> {
     let Object::Workload(workload) = object else {
         return None;
     };
-    if workload.kind == WorkloadKind::DaemonSet { return None; }
-let mut pod = pod_of(object)?;
+    if workload.kind == WorkloadKind::DaemonSet {
+        return None;
+    }
+    let mut pod = pod_of(object)?;
     // A volume that is still to be made goes where the pod goes.
     let is_placed = |source: &VolumeSource| match source {
         VolumeSource::Claim { name, .. } => live
@@ -57,7 +59,7 @@ let mut pod = pod_of(object)?;
     });
     let snapshot = Snapshot::new(live);
     let mut simulation = Simulation::new(&snapshot);
-let replica = snapshot.incoming(&pod);
+    let replica = snapshot.incoming(&pod);
     for old in live
         .pods
         .in_namespace(workload.meta.namespace())

@@ -28,7 +28,7 @@ pub(crate) fn filled_in(change: Changed<'_>, stored: &Value) -> Option<ObjectRes
         return None;
     }
     let known = added_to_items(change.before, stored);
-let mut added = added_to_items(change.after, stored);
+    let mut added = added_to_items(change.after, stored);
     added.retain(|path| known.iter().all(|old| old.key_names() != path.key_names()));
     added.retain(|path| !may_ignore_field(&change.sync.app, change.after, &path.key_names()));
     let mut item = added.first()?.clone();

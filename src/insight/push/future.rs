@@ -160,7 +160,11 @@ pub(crate) fn generate_secrets(inventory: &mut Inventory, manifests: &[&Value]) 
                 .map(|(_, writer)| writer)
         };
         let is_created = own().any(|writer| writer.writing() != Writing::Merges);
-        let keys = if is_created {own().map(Writer::keys).collect::<Option<Vec<_>>>()} else {None};
+        let keys = if is_created {
+            own().map(Writer::keys).collect::<Option<Vec<_>>>()
+        } else {
+            None
+        };
         let data = keys.map(|keys| SecretData {
             values: keys
                 .concat()

@@ -153,9 +153,11 @@ fn wrong_types(manifest: &Value) -> Vec<(FieldPath, String)> {
 
 /// Applies those of the API server's rules that are known here.
 pub(crate) fn without_server(change: Changed<'_>) -> Option<ObjectResult> {
-    let pods = BeforeAfter::new(change.before, change.after).map(|manifest| {
-match pod_of(manifest) { Some(pod) if !is_custom(manifest) => pod, _ => Default::default(), }
-    });
+    let pods =
+        BeforeAfter::new(change.before, change.after).map(|manifest| match pod_of(manifest) {
+            Some(pod) if !is_custom(manifest) => pod,
+            _ => Default::default(),
+        });
     if let Some(reason) = new_violation(pods.as_ref()) {
         return Some(change.refused(CheckKind::Validation, reason));
     }
@@ -323,10 +325,13 @@ pub(crate) fn stale_owner(change: Changed<'_>, inventory: &Inventory) -> Option<
 pub(crate) fn shared_objects(syncs: &Syncs, inventory: &Inventory) -> Vec<ObjectResult> {
     let mut pairs: Vec<([String; 2], Changed<'_>, usize)> = Vec::new();
     for change in syncs.changed().filter(|changed| {
-        changed.before.is_null() && changed.sync.is_here && !changed.sync.is_live && hook(changed.after).is_empty()
+        changed.before.is_null()
+            && changed.sync.is_here
+            && !changed.sync.is_live
+            && hook(changed.after).is_empty()
     }) {
         let object = change.object();
-let own = name(&change.sync.app);
+        let own = name(&change.sync.app);
         let rendered = syncs
             .all
             .iter()
@@ -411,7 +416,8 @@ pub(crate) fn pruned_namespaces(syncs: &Syncs, inventory: &Inventory) -> Vec<Obj
                 join_truncated(&inside, 3)
             );
             (!inside.is_empty()).then(|| {
-                removed.refused(CheckKind::Validation, reason)
+                removed
+                    .refused(CheckKind::Validation, reason)
                     .certain_if(removed.sync.prunes)
             })
         });

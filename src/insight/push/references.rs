@@ -115,7 +115,9 @@ pub(crate) fn weigh(found: &Foreseen, syncs: &Syncs, has_cluster: bool) -> Optio
             || FieldPath::leaves(generator)
                 .iter()
                 .any(|(_, value)| names(text(value), wanted))
-    }) || syncs.applied().any(|applied| is_requested_by(applied, missing));
+    }) || syncs
+        .applied()
+        .any(|applied| is_requested_by(applied, missing));
     let (state, is_certain) = match removal {
         Some(removal) => ("this change removes", removal.is_certain && !is_generated),
         None if is_generated || !cause.sync.is_exact => return None,

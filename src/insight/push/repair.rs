@@ -56,7 +56,7 @@ impl Repair {
     /// Removes a field, and a `securityContext` that has nothing else. Other empty mappings can have a meaning.
     pub(crate) fn remove(manifest: &Value, mut path: FieldPath) -> Option<Self> {
         let summary = format!("Remove {}", path.key_names().pop()?);
-let parent = FieldPath(path.0[..path.0.len() - 1].to_vec());
+        let parent = FieldPath(path.0[..path.0.len() - 1].to_vec());
         path.get(manifest)?;
         if parent.key_names().ends_with(&["securityContext"])
             && parent.get(manifest)?.as_object()?.len() == 1

@@ -124,7 +124,7 @@ impl<'a> Changed<'a> {
             .collect();
         let score = |(path, value): &(FieldPath, &Value)| {
             let keys = path.key_names();
-let text = printed(value);
+            let text = printed(value);
             let is_named = |key: &&str| key.len() > 4 && words.contains(key);
             let has_value = text.len() > 1
                 && keys.len() > 1
@@ -172,7 +172,8 @@ impl Syncs {
     }
 
     pub(crate) fn changed(&self) -> impl Iterator<Item = Changed<'_>> {
-        self.applied().filter(|applied| applied.before != applied.after)
+        self.applied()
+            .filter(|applied| applied.before != applied.after)
     }
 
     /// Returns every object that runs or has a manifest.

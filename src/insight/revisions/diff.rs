@@ -42,7 +42,7 @@ pub(crate) fn edits(path: FieldPath, before: &Value, after: &Value) -> Vec<Field
     let mut all = Vec::new();
     for child in children {
         let step = FieldPath(vec![child.clone()]);
-let mut path = path.clone();
+        let mut path = path.clone();
         let [old, new] = [before, after].map(|parent| step.get(parent).unwrap_or(&Value::Null));
         path.0.push(child);
         all.extend(edits(path, old, new));
@@ -53,7 +53,7 @@ let mut path = path.clone();
 /// Returns the items of two lists by name, unless a list must be replaced as a whole.
 fn named_items(path: &FieldPath, old: &[Value], new: &[Value]) -> Option<Vec<PathStep>> {
     let old_names = unique_names(old)?;
-let new_names = unique_names(new)?;
+    let new_names = unique_names(new)?;
     let (mut edited, removed): (Vec<&str>, Vec<&str>) =
         old_names.iter().partition(|name| new_names.contains(*name));
     let shared = new_names.iter().filter(|name| old_names.contains(*name));

@@ -142,11 +142,19 @@ fn base(
     let pod = resources::of_pod(&size, &smallest, sidecars);
     let is_database = is_database_image(&options.image);
     let (port, probe_command) = options.endpoint(is_database)?;
-    let ingress = if is_database && options.ingress.host.is_none() {None} else {options
+    let ingress = if is_database && options.ingress.host.is_none() {
+        None
+    } else {
+        options
             .ingress
-            .resolve(site, (namespace, name), &mut notes)?};
+            .resolve(site, (namespace, name), &mut notes)?
+    };
     let volume = options.volume(site, (namespace, name), media.as_ref(), &mut notes)?;
-    let uploads = if media.as_ref().is_some_and(Media::uploads) {Some(options.upload_cache(site, (namespace, name), &mut notes)?)} else {None};
+    let uploads = if media.as_ref().is_some_and(Media::uploads) {
+        Some(options.upload_cache(site, (namespace, name), &mut notes)?)
+    } else {
+        None
+    };
     let secrets = options
         .secrets
         .resolve(site, (namespace, name), sidecars > 0, &mut notes)?;
@@ -212,7 +220,11 @@ struct Volume<'a> {
 impl AppOptions {
     /// Returns the port, and the command of the probes, which is empty for HTTP probes.
     fn endpoint(&self, is_database: bool) -> Result<(i32, Vec<&str>), ScaffoldError> {
-        let usual_port = if is_database { database_port(&self.image) } else { None };
+        let usual_port = if is_database {
+            database_port(&self.image)
+        } else {
+            None
+        };
         let port = self.port.map(i32::from).or(usual_port);
         let unknown_database = |flag| ScaffoldError::Missing {
             flag,
@@ -332,7 +344,11 @@ impl AppOptions {
                 origin: "--env",
                 expected: "KEY=VALUE",
             })?;
-            if is_secret(Syntax::Variable.check("--env", key)?, value) {Err(ScaffoldError::SecretInEnv(key.to_owned()))} else {Ok((key, value))}
+            if is_secret(Syntax::Variable.check("--env", key)?, value) {
+                Err(ScaffoldError::SecretInEnv(key.to_owned()))
+            } else {
+                Ok((key, value))
+            }
         });
         pairs.collect()
     }

@@ -37,7 +37,7 @@ pub(super) fn refuse(
     let mut found = Vec::new();
     for object in objects {
         let kind = text(&object["kind"]);
-let name = text(&object["metadata"]["name"]);
+        let name = text(&object["metadata"]["name"]);
         let namespace = object["metadata"]["namespace"].as_str();
         let namespace = namespace.unwrap_or(default_namespace);
         let group = group_of(text(&object["apiVersion"]));
@@ -73,7 +73,11 @@ let name = text(&object["metadata"]["name"]);
     let more = found.len().saturating_sub(MAX_LISTED);
     found.truncate(MAX_LISTED);
     found.extend((more > 0).then(|| format!("and {more} more")));
-    if found.is_empty() {Ok(())} else {Err(ScaffoldError::Duplicates(found))}
+    if found.is_empty() {
+        Ok(())
+    } else {
+        Err(ScaffoldError::Duplicates(found))
+    }
 }
 
 /// Whether an Ingress, a Route or an HTTPRoute serves the path `/` of a host.

@@ -44,14 +44,22 @@ pub(super) fn usual<'a>(
         "Ingress" | "Route" => Some(false),
         _ => parents(object).map(|_| true),
     });
-    let domain = host.and_then(|host| host.split_once('.')).map(|(_, domain)| domain);
+    let domain = host
+        .and_then(|host| host.split_once('.'))
+        .map(|(_, domain)| domain);
     let in_domain = |object: &Declared| domains_of(object).iter().any(|own| Some(*own) == domain);
     let found = site.usual(namespace, |route| {
-        if in_domain(route) { parents(route) } else { None }
+        if in_domain(route) {
+            parents(route)
+        } else {
+            None
+        }
     });
     let found = found.or_else(|| site.usual(namespace, parents));
-    if !is_routed.is_some_and(|usual| usual.value) { return None; }
-let found = found?;
+    if !is_routed.is_some_and(|usual| usual.value) {
+        return None;
+    }
+    let found = found?;
     let names: Vec<&str> = found.value.iter().map(|parent| parent.name).collect();
     let what = format!("An HTTPRoute on Gateway {}", names.join(" and "));
     notes.push(origin(&what, found.file));
@@ -63,7 +71,11 @@ let found = found?;
     );
     let domain = site.usual(namespace, |route| {
         let is_alike = parents(route).is_some_and(|own| own == found.value);
-if is_alike { domains_of(route) } else { Vec::new() }
+        if is_alike {
+            domains_of(route)
+        } else {
+            Vec::new()
+        }
     });
     Some(Gateways {
         parents: found.value,

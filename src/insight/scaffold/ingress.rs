@@ -215,7 +215,11 @@ fn domain<'a>(
     let (domain, source) = match of_routes.or(usual.map(|usual| (usual.value, usual.file))) {
         Some((domain, file)) => (domain.to_owned(), file),
         None => {
-            let source = if site.profile.ingress.domain.is_empty() {"an Ingress in the cluster"} else {"the profile"};
+            let source = if site.profile.ingress.domain.is_empty() {
+                "an Ingress in the cluster"
+            } else {
+                "the profile"
+            };
             (advise::domain(site.inventory, site.profile)?, source)
         }
     };
@@ -272,8 +276,10 @@ fn usual_issuer<'a>(site: Site<'a>, namespace: &str) -> Option<(&'static str, &'
     let usual = site.usual(namespace, |object| {
         let annotations = &object.manifest["metadata"]["annotations"];
         let annotated = |key: &'static str| Some((key, annotations[key].as_str()?));
-let mut found = annotated(CLUSTER_ISSUER);
-if object.namespace == namespace { found = found.or_else(|| annotated(ISSUER)); }
+        let mut found = annotated(CLUSTER_ISSUER);
+        if object.namespace == namespace {
+            found = found.or_else(|| annotated(ISSUER));
+        }
         let is_for_host = matches!(object.kind(), "Ingress" | "Route");
         found.filter(|(_, issuer)| is_for_host && Syntax::Subdomain.accepts(issuer))
     });
@@ -284,8 +290,8 @@ if object.namespace == namespace { found = found.or_else(|| annotated(ISSUER)); 
         })
     };
     let usual = usual.map(|usual| {
-    let (key, issuer) = usual.value;
-    (key, issuer, usual.file)
+        let (key, issuer) = usual.value;
+        (key, issuer, usual.file)
     });
     usual.or_else(in_profile)
 }

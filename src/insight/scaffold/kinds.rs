@@ -33,7 +33,7 @@ const CLUSTER_SCOPED: [&str; 20] = [
 /// cluster, otherwise from its name.
 pub(super) fn of(site: Site<'_>, objects: &[Value], object: &Value) -> ApiKind {
     let kind = text(&object["kind"]);
-let group = group_of(text(&object["apiVersion"]));
+    let group = group_of(text(&object["apiVersion"]));
     let mut found = ApiKind::guessed(kind, group);
     let declared = site.checkout.iter().map(|object| &object.manifest);
     let mut specs = objects.iter().chain(declared).map(|object| &object["spec"]);
@@ -45,10 +45,14 @@ let group = group_of(text(&object["apiVersion"]));
     let mut discovered = site.inventory.discovered_kinds().map(|(known, _)| known);
     let served = discovered.find(|known| known.kind == kind && known.group == group);
     // A dump has no discovery.
-if !site.inventory.is_dump() && let Some(served) = served { return served; }
-if ["Endpoints", "SecurityContextConstraints"].contains(&kind) {
-found.plural = kind.to_lowercase();
-}
-found.namespaced = !CLUSTER_SCOPED.contains(&kind) && !kind.starts_with("Cluster");
-found
+    if !site.inventory.is_dump()
+        && let Some(served) = served
+    {
+        return served;
+    }
+    if ["Endpoints", "SecurityContextConstraints"].contains(&kind) {
+        found.plural = kind.to_lowercase();
+    }
+    found.namespaced = !CLUSTER_SCOPED.contains(&kind) && !kind.starts_with("Cluster");
+    found
 }

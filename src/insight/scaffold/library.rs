@@ -56,7 +56,13 @@ fn remotes_of(pod: &Value) -> Option<Remotes<'_>> {
         let mut paths = paths.map(|one| text(&one["mountPath"]).trim_end_matches('/'));
         let holder = paths.find(|path| is_within(&mount.directory, path));
         // Where each remote has a volume of its own, the one volume here holds them all.
-        let holder = holder.and_then(|path| if path == mount.directory {path.rsplit_once('/').map(|(dir, _)| dir)} else {Some(path)});
+        let holder = holder.and_then(|path| {
+            if path == mount.directory {
+                path.rsplit_once('/').map(|(dir, _)| dir)
+            } else {
+                Some(path)
+            }
+        });
         parent = parent.or(holder.filter(|path| Syntax::AbsolutePath.accepts(path)));
         if parent.is_some_and(|parent| is_within(&mount.directory, parent)) {
             mounts.push(mount);
@@ -176,6 +182,6 @@ pub(super) fn export<'a>(
 
 /// Whether a path is `parent` or below it.
 pub(super) fn is_within(path: &str, parent: &str) -> bool {
-let rest = path.strip_prefix(parent);
-!parent.is_empty() && rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
+    let rest = path.strip_prefix(parent);
+    !parent.is_empty() && rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
 }

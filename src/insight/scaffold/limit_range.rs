@@ -66,7 +66,11 @@ fn declared<'a>(site: Site<'a>, namespace: &str) -> Option<Existing<'a>> {
     let item = items.find(|item| item["type"] == "Container");
     let bound = |side: &str, resource: &str| -> Option<Quantity> {
         let value = &item?[side][resource];
-        if value.is_number() {value.to_string().parse().ok()} else {text(value).parse().ok()}
+        if value.is_number() {
+            value.to_string().parse().ok()
+        } else {
+            text(value).parse().ok()
+        }
     };
     Some(Existing {
         name: &range.name,
@@ -95,7 +99,7 @@ impl Existing<'_> {
     /// Returns a note for each resource for which it rejects a container of this size.
     fn rejections(&self, size: &Footprint) -> Vec<String> {
         let requests = [size.cpu, size.memory];
-let limits = resources::limits(size);
+        let limits = resources::limits(size);
         let notes = RESOURCES.iter().enumerate().filter_map(|(index, resource)| {
             let reason = match self.bounds[index] {
                 [Some(min), _] if requests[index] < min => "request is below the minimum",

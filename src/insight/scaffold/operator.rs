@@ -59,7 +59,7 @@ impl OperatorOptions {
         for pair in &self.set {
             if !pair.contains('=') || pair.contains(char::is_control) {
                 let origin = "--set";
-let expected = "KEY=VALUE on one line";
+                let expected = "KEY=VALUE on one line";
                 return Err(ScaffoldError::Invalid { origin, expected });
             }
         }
@@ -232,7 +232,7 @@ impl Hydration<'_> {
 /// Whether a rendered object may be written to Git. Adds notes on what the user must do about it.
 fn review(site: Site<'_>, object: &Value, notes: &mut Vec<String>) -> Result<bool, ScaffoldError> {
     let kind = text(&object["kind"]);
-let name = text(&object["metadata"]["name"]);
+    let name = text(&object["metadata"]["name"]);
     let mut values = Vec::new();
     match kind {
         // Its schema can quote an example of a key.
@@ -260,7 +260,9 @@ let name = text(&object["metadata"]["name"]);
     } else if is_in_list {
         return Err(ScaffoldError::Chart("it renders a Secret inside a List"));
     }
-    if site.is_openshift() && let Some(pod) = pod_spec(object) {
+    if site.is_openshift()
+        && let Some(pod) = pod_spec(object)
+    {
         let mut contexts = containers(pod)
             .chain([pod])
             .map(|one| &one["securityContext"]);
@@ -284,7 +286,11 @@ fn scalars(path: &str, value: &Value, all: &mut Vec<(String, Value)>) {
     match value {
         Value::Object(fields) => {
             for (key, field) in fields {
-                let name = if key == "value" { value["name"].as_str() } else { None };
+                let name = if key == "value" {
+                    value["name"].as_str()
+                } else {
+                    None
+                };
                 let dot = if path.is_empty() { "" } else { "." };
                 scalars(&format!("{path}{dot}{}", name.unwrap_or(key)), field, all);
             }

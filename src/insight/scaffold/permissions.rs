@@ -134,7 +134,7 @@ impl<'a> Missing<'a> {
             return Ok(());
         }
         let mut roles = Vec::new();
-let mut granted = Vec::new();
+        let mut granted = Vec::new();
         for (namespace, rules) in &self.beyond {
             let (kind, place) = match *namespace {
                 "" => ("ClusterRole", "cluster-wide".to_owned()),

@@ -47,7 +47,7 @@ pub(super) fn of_container(size: &Footprint) -> Value {
 pub(super) fn of_pod(main: &Footprint, sidecar: &Footprint, count: usize) -> Footprint {
     let total = |main: Quantity, each: Quantity| main + std::iter::repeat_n(each, count).sum();
     let [cpu, memory] = limits(main);
-let [sidecar_cpu, sidecar_memory] = limits(sidecar);
+    let [sidecar_cpu, sidecar_memory] = limits(sidecar);
     Footprint {
         name: if count == 0 {
             main.name.clone()

@@ -104,8 +104,10 @@ impl SecretOptions {
 impl Secrets {
     /// Returns the SealedSecrets that [`Self::steps`] create, without their data.
     pub(super) fn sealed_secrets(&self) -> Vec<Value> {
-        if self.store.is_some() { return Vec::new(); }
-let sealed = self.all.iter();
+        if self.store.is_some() {
+            return Vec::new();
+        }
+        let sealed = self.all.iter();
         let objects = sealed.map(|Secret { name, .. }| {
             json!({"apiVersion": "bitnami.com/v1alpha1", "kind": "SealedSecret", "metadata": {"name": name}})
         });

@@ -77,8 +77,10 @@ impl<'a> Site<'a> {
     /// Returns the name of the object of this kind, if the cluster has exactly one.
     pub(crate) fn only(self, kind: &str) -> Option<&'a str> {
         let table = self.inventory.custom(kind)?;
-if table.len() != 1 { return None; }
-table.keys().next().map(|key| &*key.name)
+        if table.len() != 1 {
+            return None;
+        }
+        table.keys().next().map(|key| &*key.name)
     }
 
     /// Whether the profile leaves a policy rule on.

@@ -53,14 +53,19 @@ impl Disk {
         let recommended = advise::class_with(&tree, site.inventory, site.profile, &wants);
         let is_for_one_pod = matches!(usage, Usage::OnePod { .. });
         // One pod can use any class, but not one of the opposite kind while a better one is known.
-        let usual = if given.is_none() { usual_class(site, &tree, namespace, |found| {
-            found == Some(wants.as_str())
-        })
-        .or_else(|| {
+        let usual = if given.is_none() {
             usual_class(site, &tree, namespace, |found| {
-                is_for_one_pod && (recommended.is_none() || matches!(found, None | Some("single")))
+                found == Some(wants.as_str())
             })
-        }) } else { None };
+            .or_else(|| {
+                usual_class(site, &tree, namespace, |found| {
+                    is_for_one_pod
+                        && (recommended.is_none() || matches!(found, None | Some("single")))
+                })
+            })
+        } else {
+            None
+        };
         let (usual_name, usual_trait) = usual.as_ref().map(|usual| usual.value).unzip();
         let class = given.or(usual_name);
         let class = class.map(str::to_owned).or(recommended);
@@ -77,7 +82,8 @@ impl Disk {
             Usage::Replicas => Some("several replicas share the volume"),
             Usage::VmDisk => Some("a VM needs shared storage for live migration"),
         };
-        if let Some(reason) = needs_sharing && let Some(class) = effective
+        if let Some(reason) = needs_sharing
+            && let Some(class) = effective
             && (found == Some("local") || is_local_class(site.inventory, site.profile, class))
         {
             return Err(ScaffoldError::LocalStorage(reason, class.to_owned()));
@@ -108,7 +114,11 @@ impl Disk {
         Ok(Self {
             size: size.to_owned(),
             class,
-            access_mode: if needs_sharing.is_some() || is_shared {"ReadWriteMany"} else {"ReadWriteOnce"},
+            access_mode: if needs_sharing.is_some() || is_shared {
+                "ReadWriteMany"
+            } else {
+                "ReadWriteOnce"
+            },
         })
     }
 
@@ -132,9 +142,10 @@ fn usual_class<'a>(
     site.usual(namespace, |object| {
         let found = claim_specs(object).into_iter().filter_map(|spec| {
             // The class of a static PV may have no provisioner.
-            if !spec["volumeName"].is_null() { return None; }
-let class = spec["storageClassName"]
-                .as_str()?;
+            if !spec["volumeName"].is_null() {
+                return None;
+            }
+            let class = spec["storageClassName"].as_str()?;
             let may_exist = classes.is_empty() || classes.find("", class).is_some();
             let is_shared = items(&spec["accessModes"])
                 .iter()

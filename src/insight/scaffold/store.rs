@@ -149,7 +149,11 @@ impl Store {
         let has_property = provider
             .has_own_property()
             .unwrap_or(with_property.count() * 2 > all.len());
-        let property = if has_property { usual("property") } else { None };
+        let property = if has_property {
+            usual("property")
+        } else {
+            None
+        };
         // An item that the neighbours share is theirs, unless each has its own fields in it.
         let has_own_fields = property
             .as_ref()
@@ -161,12 +165,16 @@ impl Store {
         });
         let is_for_key = |text: &String| mentions(text, key);
         let folder = usual("folder").map_or_else(String::new, |(folder, _)| folder);
-        let per_key = || if mentions(&folder, name) {format!("{folder}{key}")} else {
+        let per_key = || {
+            if mentions(&folder, name) {
+                format!("{folder}{key}")
+            } else {
                 folder.clone()
                     + &format!("{name}_{key}")
                         .replace(['-', '.'], "_")
                         .to_uppercase()
-            };
+            }
+        };
         // The item or the property has to tell one variable from another.
         let (item, property) = match property {
             _ if provider == Provider::Login => {
@@ -182,7 +190,13 @@ impl Store {
             }
             _ if has_property => {
                 let property = property.map(|(one, _)| one).filter(is_for_key);
-                let item = item.unwrap_or_else(|| if mentions(&folder, name) {folder.trim_end_matches('/').to_owned()} else {format!("{folder}{name}")});
+                let item = item.unwrap_or_else(|| {
+                    if mentions(&folder, name) {
+                        folder.trim_end_matches('/').to_owned()
+                    } else {
+                        format!("{folder}{name}")
+                    }
+                });
                 (item, property.or_else(|| Some(key.to_owned())))
             }
             _ => (item.filter(is_for_key).unwrap_or_else(per_key), None),

@@ -107,5 +107,9 @@ fn consists_of(text: &str, extra: &str) -> bool {
 
 /// Quotes a word for a shell.
 pub(super) fn quoted(word: &str) -> String {
-    if consists_of(word, "._-/:=,@+") {word.to_owned()} else {format!("'{}'", word.replace('\'', r"'\''"))}
+    if consists_of(word, "._-/:=,@+") {
+        word.to_owned()
+    } else {
+        format!("'{}'", word.replace('\'', r"'\''"))
+    }
 }

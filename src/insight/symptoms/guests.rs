@@ -69,7 +69,9 @@ fn hardware(state: &PveState, profile: &Profile, found: &mut Vec<Symptom>) {
     for node in state.nodes.iter().filter(|node| node.status != "offline") {
         let components = pve_health::components(state, &node.name, profile);
         let faulty = components.iter();
-        for component in faulty.filter(|component| component.is_faulty() && !component.shows_in_storage) {
+        for component in
+            faulty.filter(|component| component.is_faulty() && !component.shows_in_storage)
+        {
             let object = ObjectRef::new("pve-node", &node.host, &node.name);
             let level = component.level.unwrap_or_default();
             found.push(Symptom {

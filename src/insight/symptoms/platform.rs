@@ -29,12 +29,10 @@ pub(super) fn all(inventory: &Inventory, now: Time, found: &mut Vec<Symptom>) {
             let status = status::of(inventory, object, now);
             !matches!(status, Status::Progressing | Status::Superseded)
         };
-        found.extend(
-            objects(kind).filter_map(|object| {
-let symptom = check(object)?;
-is_current(object).then_some(symptom)
-}),
-        );
+        found.extend(objects(kind).filter_map(|object| {
+            let symptom = check(object)?;
+            is_current(object).then_some(symptom)
+        }));
     };
     each("ClusterOperator", &|object| {
         condition_symptom(

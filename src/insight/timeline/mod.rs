@@ -142,7 +142,9 @@ fn reach(
     next: impl Fn(&ObjectRef) -> Vec<ObjectRef>,
 ) -> BTreeSet<ObjectRef> {
     let mut found: BTreeSet<ObjectRef> = pending.iter().cloned().collect();
-    while found.len() < MAX_RELATED && let Some(object) = pending.pop() {
+    while found.len() < MAX_RELATED
+        && let Some(object) = pending.pop()
+    {
         pending.extend(
             next(&object)
                 .into_iter()
@@ -276,7 +278,9 @@ fn nodes(inventory: &Inventory, wanted: &impl Fn(&ObjectRef) -> bool, out: &mut 
             continue;
         }
         for condition in &node.conditions {
-            if condition.is_bad() && let Some(at) = condition.since.time() {
+            if condition.is_bad()
+                && let Some(at) = condition.since.time()
+            {
                 out.push(TimedChange {
                     at,
                     kind: ChangeKind::Condition,
@@ -302,7 +306,7 @@ fn tasks(inventory: &Inventory, subject: Option<&ObjectRef>, out: &mut Vec<Timed
             if !is_relevant {
                 continue;
             }
-let Some(at) = task.started else {
+            let Some(at) = task.started else {
                 continue;
             };
             out.push(TimedChange {

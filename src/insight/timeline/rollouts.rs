@@ -77,7 +77,9 @@ pub(super) fn from_controller_revisions(
         revisions.compact_sort_by_key(|revision| revision.revision);
         for pair in revisions.windows(2) {
             let [before, after] = pair else { continue };
-            if let Some(at) = after.meta.created.time() && let Some(old) = &before.template && let Some(new) = &after.template
+            if let Some(at) = after.meta.created.time()
+                && let Some(old) = &before.template
+                && let Some(new) = &after.template
             {
                 out.push(TimedChange {
                     at,

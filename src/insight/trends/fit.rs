@@ -26,9 +26,11 @@ const IRREGULAR: Outlook = Outlook::Unknown("it grows, but not steadily");
 /// Returns the trend of the used bytes, or `None` without a sample or a capacity.
 pub(super) fn growth(used: impl Iterator<Item = (f64, f64)>, capacity: u64) -> Option<Growth> {
     let points = valid(used);
-if capacity == 0 { return None; }
-let first = points.first()?;
-let last = points.last()?;
+    if capacity == 0 {
+        return None;
+    }
+    let first = points.first()?;
+    let last = points.last()?;
     let (outlook, since) = if last.value >= capacity as f64 * FULL {
         (Outlook::Full, first.at)
     } else {
@@ -109,7 +111,7 @@ fn steady(points: &[Point]) -> Option<TrendLine> {
             .map(|point| point.value + rate * (last.at - point.at))
     };
     let low = quantile(at_end(), 0.1);
-let high = quantile(at_end(), 0.9);
+    let high = quantile(at_end(), 0.9);
     let scatter = high - low;
     let margin = scatter.max(growth / 50.0);
     let quarter =
@@ -121,7 +123,10 @@ let high = quantile(at_end(), 0.9);
         && (0..3).all(keeps_rate);
     is_steady.then_some(TrendLine {
         rate,
-        end: Point { value: high, ..last },
+        end: Point {
+            value: high,
+            ..last
+        },
     })
 }
 
@@ -139,7 +144,7 @@ fn without_spikes(points: &[Point]) -> Vec<Point> {
     let mut smooth = points.to_vec();
     for (point, around) in smooth.iter_mut().skip(1).zip(points.windows(3)) {
         let before = around[0].value;
-let after = around[2].value;
+        let after = around[2].value;
         point.value = point.value.clamp(before.min(after), before.max(after));
     }
     smooth
@@ -163,12 +168,14 @@ fn without_jumps(mut points: Vec<Point>) -> Vec<Point> {
         return points;
     }
     let mut start = 0;
-let gap = interval(&points) * 3.0;
+    let gap = interval(&points) * 3.0;
     for (at, change) in jumps {
         if change < -range / 5.0 {
             start = at;
         } else if points[at].at - points[at - 1].at <= gap {
-            points[..at].iter_mut().for_each(|point| point.value += change);
+            points[..at]
+                .iter_mut()
+                .for_each(|point| point.value += change);
         }
     }
     points.split_off(start)
@@ -180,8 +187,8 @@ fn slope(from: Point, to: Point) -> f64 {
 
 fn centre(points: &[Point]) -> Point {
     Point {
-    at: mean(points.iter().map(|point| point.at)),
-    value: mean(points.iter().map(|point| point.value)),
+        at: mean(points.iter().map(|point| point.at)),
+        value: mean(points.iter().map(|point| point.value)),
     }
 }
 
@@ -193,11 +200,18 @@ fn span(points: &[Point]) -> f64 {
 }
 
 fn highest(points: &[Point]) -> f64 {
-    points.iter().map(|point| point.value).fold(f64::MIN, f64::max)
+    points
+        .iter()
+        .map(|point| point.value)
+        .fold(f64::MIN, f64::max)
 }
 
 fn range(points: &[Point]) -> f64 {
-    highest(points) - points.iter().map(|point| point.value).fold(f64::MAX, f64::min)
+    highest(points)
+        - points
+            .iter()
+            .map(|point| point.value)
+            .fold(f64::MAX, f64::min)
 }
 
 #[cfg(test)]
@@ -324,7 +338,7 @@ mod tests {
         for seed in 0..500 {
             let mut random = fastrand::Rng::with_seed(seed);
             let rate = 0.5 + random.f64() * 3.0;
-let days = 2.0 + random.f64() * 18.0;
+            let days = 2.0 + random.f64() * 18.0;
             let noise = random.f64() * rate / 8.0;
             let line = |day: f64| 100.0 + rate * (day - days) + noise * (random.f64() - 0.5);
             let mut points = hourly(7.0, line);
@@ -344,9 +358,9 @@ let days = 2.0 + random.f64() * 18.0;
         for seed in 0..2000 {
             let mut random = fastrand::Rng::with_seed(seed);
             let period = 0.05 + random.f64() * 3.0;
-let phase = random.f64() * 3.0;
+            let phase = random.f64() * 3.0;
             let height = random.f64() * 30.0;
-let noise = random.f64().powi(4) * 10.0;
+            let noise = random.f64().powi(4) * 10.0;
             let used = |day: f64| 55.0 + height * tooth(day + phase, period) + noise * random.f64();
             assert_eq!(days_left(of(hourly(7.0, used))), None, "seed {seed}");
         }

@@ -34,8 +34,8 @@ pub(crate) fn node_load(
     now: Time,
 ) -> Option<NodeLoad> {
     let name = node.meta.name();
-let log = inventory.usage_log();
-let end = now.as_second() as f64;
+    let log = inventory.usage_log();
+    let end = now.as_second() as f64;
     let history = inventory.monitoring().history.as_ref();
     let prometheus = history
         .zip(log.history_nodes_since)
@@ -113,7 +113,10 @@ mod tests {
     #[test]
     fn missing_samples_leave_a_gap_but_sparse_ones_do_not() {
         let minutes = [0, 2, 4, 14, 16];
-        let series = minutes.map(|minute| Point { at: f64::from(minute * 60), value: f64::from(minute) });
+        let series = minutes.map(|minute| Point {
+            at: f64::from(minute * 60),
+            value: f64::from(minute),
+        });
         let shown = |end: f64, cells| {
             let peaks = peaks(&series, (0.0, end * 60.0), cells, 0.0).into_iter();
             String::from_iter(peaks.map(|peak| if peak.is_some() { '#' } else { '.' }))

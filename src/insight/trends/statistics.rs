@@ -4,9 +4,9 @@ use crate::domain::{Sample, Time};
 
 #[derive(Clone, Copy)]
 pub(super) struct Point {
-/// A Unix time in seconds.
-pub at: f64,
-pub value: f64,
+    /// A Unix time in seconds.
+    pub at: f64,
+    pub value: f64,
 }
 
 pub(super) fn points(samples: &[Sample]) -> impl Iterator<Item = (f64, f64)> {

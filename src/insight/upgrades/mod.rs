@@ -56,7 +56,9 @@ pub(crate) fn upgrades(inventory: &Inventory) -> Upgrades {
     for version in objects(inventory, cluster_version) {
         found.pending.extend(of_cluster(version));
         let retrieved = version.conditions.as_slice().condition("RetrievedUpdates");
-        if let Some(failed) = retrieved.filter(|retrieved| retrieved.status != ConditionStatus::True) {
+        if let Some(failed) =
+            retrieved.filter(|retrieved| retrieved.status != ConditionStatus::True)
+        {
             let reason = format!("the cluster has not retrieved them ({})", failed.reason);
             found.not_checked.push(not_checked("cluster", &reason));
         }
@@ -227,7 +229,10 @@ mod tests {
     use super::*;
 
     fn cluster(history: Value, updates: &[&str]) -> Option<(String, Stage)> {
-        let updates: Value = updates.iter().map(|version| json!({"version": version})).collect();
+        let updates: Value = updates
+            .iter()
+            .map(|version| json!({"version": version}))
+            .collect();
         let desired = json!({"version": history[0]["version"]});
         let status = json!({"desired": desired, "history": history, "availableUpdates": updates});
         let version = Custom {

@@ -78,8 +78,11 @@ pub(crate) fn describe_use(volume: &Volume) -> String {
         (60, "minute"),
     ];
 
-    let released = if is_reserved(volume) || volume.phase == "Bound" { None } else { volume
-        .phase_since };
+    let released = if is_reserved(volume) || volume.phase == "Bound" {
+        None
+    } else {
+        volume.phase_since
+    };
     match (first_use(volume), released) {
         (Some(from), Some(until)) => {
             let seconds = until.duration_since(from).as_secs().max(0);

@@ -42,7 +42,9 @@ fn export(pv: &Volume) -> Option<(&str, PathBuf)> {
 
 fn has_export_inside(pv: &Volume, other: &Volume) -> bool {
     let both = export(pv).zip(export(other));
-    both.is_some_and(|((server, path), (other_server, other_path))| server == other_server && other_path.starts_with(path))
+    both.is_some_and(|((server, path), (other_server, other_path))| {
+        server == other_server && other_path.starts_with(path)
+    })
 }
 
 fn node_path(pv: &Volume) -> Option<&Path> {

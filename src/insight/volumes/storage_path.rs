@@ -155,20 +155,21 @@ pub(crate) fn stuck_path(
 
 fn stuck_claim<'a>(inventory: &'a Inventory, diagnosis: &Diagnosis) -> Option<&'a Claim> {
     let claim = |object: &ObjectRef| {
-        if object.kind != Kind::Claim.as_str() { return None; }
-let claim = inventory
-            .claims
-            .get(&object.key);
+        if object.kind != Kind::Claim.as_str() {
+            return None;
+        }
+        let claim = inventory.claims.get(&object.key);
         claim.map(|claim| &**claim)
     };
     let mut evidence = diagnosis.first()?.evidence.iter();
     claim(&diagnosis.subject).or_else(|| {
         evidence.find_map(|item| {
-            let pod = if item.object.kind == "Pod" { inventory
-                .pods
-                .get(&item.object.key) } else { None };
-let Some(pod) = pod
-            else {
+            let pod = if item.object.kind == "Pod" {
+                inventory.pods.get(&item.object.key)
+            } else {
+                None
+            };
+            let Some(pod) = pod else {
                 return claim(&item.object).filter(|claim| claim.phase != "Bound");
             };
             let mut claims = pod.claims().filter_map(|key| inventory.claims.get(&key));

@@ -88,9 +88,13 @@ impl<'a> Wait<'a> {
 
     pub(crate) fn of_app(inventory: &'a Inventory, app: &'a App, now: Time) -> Option<Self> {
         let deleter = deleter_in(app)?;
-        let is_read = refusals(deleter).iter().all(|refusal| is_read(inventory, refusal));
-        if !is_read { return None; }
-Self::of(inventory, deleter, now)
+        let is_read = refusals(deleter)
+            .iter()
+            .all(|refusal| is_read(inventory, refusal));
+        if !is_read {
+            return None;
+        }
+        Self::of(inventory, deleter, now)
     }
 
     /// The wait of a Terminating namespace. If an Application deletes it, it is the wait of that.
@@ -110,8 +114,9 @@ Self::of(inventory, deleter, now)
         if !awaits_dependents(owner) {
             return None;
         }
-        let is_dependent =
-            |pvc: &Claim| owners(inventory, &pvc.meta).any(|(_, ancestor)| ancestor.meta().uid == owner.uid);
+        let is_dependent = |pvc: &Claim| {
+            owners(inventory, &pvc.meta).any(|(_, ancestor)| ancestor.meta().uid == owner.uid)
+        };
         let pvcs = inventory.claims.in_namespace(owner.namespace());
         pvcs.filter(|pvc| is_dependent(pvc))
             .find_map(|pvc| Self::of_pvc(inventory, pvc, now))
@@ -144,8 +149,8 @@ Self::of(inventory, deleter, now)
     fn of(inventory: &'a Inventory, deleter: Deleter<'a>, now: Time) -> Option<Self> {
         let refusals = refusals(deleter);
         let mut to_keep = Vec::new();
-let mut kept = Vec::new();
-let place = deleter.place();
+        let mut kept = Vec::new();
+        let place = deleter.place();
         for namespace in namespaces(deleter) {
             for pvc in inventory.claims.in_namespace(namespace) {
                 let Some(pv) = guarded_volume(inventory, pvc) else {
@@ -179,7 +184,8 @@ let place = deleter.place();
 
 /// Whether the guard has stopped the last sync of an Application, and nothing else has.
 pub(crate) fn is_only_refused(sync: &Operation) -> bool {
-    let is_failed = |result: &&SyncResult| result.status == "SyncFailed" || result.hook_phase == "Failed";
+    let is_failed =
+        |result: &&SyncResult| result.status == "SyncFailed" || result.hook_phase == "Failed";
     let mut failed = sync.results.iter().filter(is_failed).peekable();
     failed.peek().is_some() && failed.all(|result| refusal_in(&result.message).is_some())
 }
@@ -191,7 +197,9 @@ pub(crate) fn unfinished_sync(app: &App) -> Option<&Operation> {
     let still_differs = |result: &SyncResult| {
         let mut resources = app.resources.iter();
         result.status == "SyncFailed"
-            && resources.any(|resource| resource.sync == SyncStatus::OutOfSync && is_about(result, resource))
+            && resources.any(|resource| {
+                resource.sync == SyncStatus::OutOfSync && is_about(result, resource)
+            })
     };
     let is_unfinished = match sync.phase {
         Phase::Succeeded => false,
@@ -219,7 +227,10 @@ pub(crate) fn refusal_in(text: &str) -> Option<Refusal> {
 pub(crate) fn refused_condition(deleter: Deleter<'_>) -> Option<&Condition> {
     let (conditions, kind) = match deleter {
         Deleter::Cascade(app) => (app.conditions.as_slice(), "DeletionError"),
-        Deleter::Namespace(namespace) => (namespace.conditions.as_slice(), "NamespaceDeletionContentFailure"),
+        Deleter::Namespace(namespace) => (
+            namespace.conditions.as_slice(),
+            "NamespaceDeletionContentFailure",
+        ),
         Deleter::Sync(..) | Deleter::Collector(_) => return None,
     };
     let mut conditions = conditions.iter();
@@ -230,9 +241,13 @@ fn refusals(deleter: Deleter<'_>) -> Vec<Refusal> {
     match deleter {
         Deleter::Sync(_, sync) => {
             let results = sync.results.iter();
-            results.filter_map(|result| refusal_in(&result.message)).collect()
+            results
+                .filter_map(|result| refusal_in(&result.message))
+                .collect()
         }
-        _ => Vec::from_iter(refused_condition(deleter).and_then(|condition| refusal_in(&condition.message))),
+        _ => Vec::from_iter(
+            refused_condition(deleter).and_then(|condition| refusal_in(&condition.message)),
+        ),
     }
 }
 
@@ -293,7 +308,13 @@ fn namespaces(deleter: Deleter<'_>) -> BTreeSet<&Text> {
         Deleter::Sync(app, _) | Deleter::Cascade(app) => {
             let resources = app.resources.iter();
             resources
-                .map(|resource| if resource.kind == Kind::Namespace.as_str() {&resource.name} else {&resource.namespace})
+                .map(|resource| {
+                    if resource.kind == Kind::Namespace.as_str() {
+                        &resource.name
+                    } else {
+                        &resource.namespace
+                    }
+                })
                 .collect()
         }
         Deleter::Namespace(namespace) => BTreeSet::from([namespace.meta.name()]),
@@ -344,8 +365,8 @@ fn removes(deleter: Deleter<'_>, kind: &str, meta: &Meta) -> bool {
         Deleter::Sync(app, sync) => {
             let object = ObjectRef::at(kind, &meta.key);
             let mut resources = app.resources.iter();
-            let prune =
-                resources.any(|resource| resource.prune && resource.reference() == object) && prunes(app, sync);
+            let prune = resources.any(|resource| resource.prune && resource.reference() == object)
+                && prunes(app, sync);
             let flags = SyncFlags {
                 prune,
                 ..SyncFlags::default()
@@ -355,14 +376,17 @@ fn removes(deleter: Deleter<'_>, kind: &str, meta: &Meta) -> bool {
         Deleter::Namespace(_) | Deleter::Collector(_) => return false,
     };
     let policy = SyncPolicy::for_app(app, step);
-let live = ObjectOptions::from_meta(kind, meta);
+    let live = ObjectOptions::from_meta(kind, meta);
     fate(&policy, Some(&live), Desired::Removed).may_delete_when_confirmed()
 }
 
 /// Whether a sync has tried to prune, or will.
 pub(crate) fn prunes(app: &App, sync: &Operation) -> bool {
     let is_tried = |resource: &AppResource| {
-        let mut results = sync.results.iter().filter(|result| result.status != "PruneSkipped");
+        let mut results = sync
+            .results
+            .iter()
+            .filter(|result| result.status != "PruneSkipped");
         results.any(|result| is_about(result, resource))
     };
     let mut resources = app.resources.iter();
@@ -422,7 +446,11 @@ fn is_itself(owner: &Owner, meta: &Meta) -> bool {
 }
 
 fn awaits_dependents(meta: &Meta) -> bool {
-    meta.deleting.is_some() && meta.finalizers.iter().any(|finalizer| finalizer == "foregroundDeletion")
+    meta.deleting.is_some()
+        && meta
+            .finalizers
+            .iter()
+            .any(|finalizer| finalizer == "foregroundDeletion")
 }
 
 /// Whether every owner of a PVC is known to be gone, or to wait for its dependents.

@@ -23,7 +23,7 @@ impl Inventory {
     /// a Kubernetes permission. For the kinds of Proxmox VE, `place` may name an installation.
     pub(crate) fn why_incomplete(&self, kind: &str, place: Option<&str>) -> Option<String> {
         let is_proxmox = is_proxmox_kind(kind);
-let is_app = kind == Kind::App.as_str();
+        let is_app = kind == Kind::App.as_str();
         let is_selected = |name: &Text| is_proxmox && place.is_none_or(|place| name == place);
         let record = self.read_record();
         let mut entries = record.unanswered.iter();
@@ -99,7 +99,11 @@ let is_app = kind == Kind::App.as_str();
                 .why_not_read(kind, namespace)
                 .map_or(Lookup::Absent, Lookup::NotRead),
             None => self.list_of(&object.kind, namespace).and_then(|list| {
-                if list.iter().any(|listed| listed.meta.key == object.key) {Lookup::Found(())} else {Lookup::Absent}
+                if list.iter().any(|listed| listed.meta.key == object.key) {
+                    Lookup::Found(())
+                } else {
+                    Lookup::Absent
+                }
             }),
         }
     }

@@ -133,7 +133,11 @@ impl Inventory {
         if self.is_dump() && !state.has_details {
             return Vec::new();
         }
-        let stage = if state.is_complete() {ReadStage::Failed} else {ReadStage::Pending(0)};
+        let stage = if state.is_complete() {
+            ReadStage::Failed
+        } else {
+            ReadStage::Pending(0)
+        };
         let reasons = state.unread().into_iter();
         reasons
             .map(|reason| (Part::Details, (stage, reason)))
@@ -199,7 +203,7 @@ mod tests {
             inventory.apply(Update::Freshness(*kind, Freshness::Live(Time::UNIX_EPOCH)));
         }
         let why = Text::from("503");
-let retry = None;
+        let retry = None;
         for (freshness, expected) in [
             (Freshness::Forbidden(Denial::default()), ""),
             (Freshness::NotInstalled, ""),

@@ -71,7 +71,9 @@ impl UsageLog {
 
     fn add_storages(&mut self, state: &PveState, now: Time) {
         for storage in &state.storages {
-            if storage.active != Some(false) && let Some(fill) = storage.used.zip(storage.total) {
+            if storage.active != Some(false)
+                && let Some(fill) = storage.used.zip(storage.total)
+            {
                 self.add_fill(Store::from(storage), fill, now);
             }
         }

@@ -82,7 +82,7 @@ impl Inventory {
         let prometheus = history.and_then(|history| {
             let fill = history.volumes.get(key)?;
             let bytes = fill.capacity;
-let at = fill.used.last()?.at;
+            let at = fill.used.last()?.at;
             Some(Size { bytes, at })
         });
         if kubelet.is_some() || prometheus.is_some() {

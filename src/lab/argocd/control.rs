@@ -27,13 +27,19 @@ pub(crate) fn control(world: &World, method: &str, path: &[&str], manual: bool) 
         }),
         // Change the image of a workload in Git.
         ("POST", ["image", name, object, tag]) => world.git.push(&app(name), |items| {
-            for item in items.iter_mut().filter(|item| matches!(item.key(), (.., own) if own == *object)) {
+            for item in items
+                .iter_mut()
+                .filter(|item| matches!(item.key(), (.., own) if own == *object))
+            {
                 retag(&mut item.manifest, tag);
             }
         }),
         // Set a resource's own sync options in Git.
         ("POST", ["options", name, object, options]) => world.git.push(&app(name), |items| {
-            for item in items.iter_mut().filter(|item| matches!(item.key(), (.., own) if own == *object)) {
+            for item in items
+                .iter_mut()
+                .filter(|item| matches!(item.key(), (.., own) if own == *object))
+            {
                 item.manifest["metadata"]["annotations"][SYNC_OPTIONS] = (*options).into();
             }
         }),

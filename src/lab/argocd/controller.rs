@@ -117,7 +117,9 @@ fn compare(world: &World, app: &Value, now: Timestamp) {
     if let Some(commit) = world.git.commit(&place, None) {
         status["sync"]["revision"] = json!(commit.revision);
     }
-    if has_auto_sync(app) && let Some(condition) = retry::given_up(app, &status["sync"]) {
+    if has_auto_sync(app)
+        && let Some(condition) = retry::given_up(app, &status["sync"])
+    {
         status["conditions"] = json!([condition]);
     }
     if let Some(error) = world.git.render_error(&place) {
@@ -169,7 +171,7 @@ fn comparison_status(world: &World, app: &Value, place: &ObjectKey) -> Value {
         return json!({});
     };
     let mut resources = Vec::new();
-let mut missing = false;
+    let mut missing = false;
     for item in commit.items.iter() {
         let (kind, namespace, name) = item.key();
         let mut entry = item.entry.clone();
@@ -277,7 +279,9 @@ fn auto_sync(world: &World, place: &ObjectKey, now: Timestamp) {
 
 /// Starts an automated sync to the head of the branch, if the application has auto-sync.
 pub(crate) fn sync_head(world: &World, app: &Value, now: Timestamp) {
-    if has_auto_sync(app) && let Some(head) = world.git.head(&app_key(app)) {
+    if has_auto_sync(app)
+        && let Some(head) = world.git.head(&app_key(app))
+    {
         start_automated_sync(world, app, json!({"revision": head.revision}), now);
     }
 }

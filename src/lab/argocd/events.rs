@@ -44,7 +44,7 @@ pub(super) fn ended(world: &World, app: &Value, operation: &Value, now: Timestam
 
 fn event(world: &World, app: &Value, reason: &str, message: &str, is_normal: bool, now: Timestamp) {
     let namespace = metadata_field(app, "namespace");
-let name = metadata_field(app, "name");
+    let name = metadata_field(app, "name");
     let event_name = format!("{name}.{:x}", now.as_nanosecond());
     let time = objects::stamp(now);
     let involved = json!({"kind": "Application", "namespace": namespace, "name": name, "uid": app["metadata"]["uid"], "apiVersion": "argoproj.io/v1alpha1", "resourceVersion": app["metadata"]["resourceVersion"]});

@@ -221,7 +221,7 @@ fn get_subresource(request: &ArgoRequest, app: &Value, part: &str) -> Option<Res
 fn get(request: &ArgoRequest, mut app: Value) -> Response {
     if !request.param("refresh").is_empty() {
         let namespace = application::metadata_field(&app, "namespace");
-let name = application::metadata_field(&app, "name");
+        let name = application::metadata_field(&app, "name");
         controller::refresh(&request.lab.world, &app, jiff::Timestamp::now());
         app = request
             .lab
@@ -241,8 +241,8 @@ fn list(request: &ArgoRequest) -> Response {
         return ArgoError::new(500, 2, message).into_response();
     }
     let namespace = request.param("appNamespace");
-let name = request.param("name");
-let repo = request.param("repo");
+    let name = request.param("name");
+    let repo = request.param("repo");
     let fields = request.param("fields");
     let items: Vec<Value> = request
         .applications()

@@ -107,8 +107,8 @@ pub(super) fn with_health(world: &World, app: &Value) -> Value {
             if health["status"] == "Degraded" && caused.is_none() {
                 let group = text("group");
                 let kind = text("kind");
-let namespace = text("namespace");
-let name = text("name");
+                let namespace = text("namespace");
+                let name = text("name");
                 caused = Some(format!("Caused by {group}/{kind}:{namespace}/{name}"));
             }
             resource["health"] = health;

@@ -46,7 +46,7 @@ pub(super) fn next(state: &Value, outcome: &mut SyncOutcome, now: Timestamp) -> 
         return None;
     }
     let operation = &state["operation"];
-let done = count(state);
+    let done = count(state);
     if (0..=done).contains(&operation["retry"]["limit"].as_i64().unwrap_or(0)) {
         if done > 0 {
             outcome.message = format!("{} (retried {done} times).", outcome.message);
@@ -54,7 +54,7 @@ let done = count(state);
         return None;
     }
     let retry = done + 1;
-let mut state = state.clone();
+    let mut state = state.clone();
     let at = (now + pause(&state, retry)).strftime("%-I:%M%p");
     state["message"] = json!(format!(
         "{}. Retrying attempt #{retry} at {at}.",
@@ -71,7 +71,7 @@ let mut state = state.clone();
 pub(super) fn given_up(app: &Value, sync: &Value) -> Option<Value> {
     let state = &app["status"]["operationState"];
     let message = text(state, "/message");
-let revision = text(state, "/syncResult/revision");
+    let revision = text(state, "/syncResult/revision");
     let is_given_up = state["phase"] == "Failed"
         && is_refused(message)
         && sync["status"] == "OutOfSync"

@@ -38,30 +38,30 @@ fn health_of(object: &Value) -> Option<Value> {
     let status = &object["status"];
     let number = |value: &Value| value.as_i64().unwrap_or(0);
     let name = object["metadata"]["name"].as_str().unwrap_or_default();
-let health = match kind {
-            "Deployment" | "StatefulSet" | "ReplicaSet" => {
-                if number(&status["readyReplicas"]) >= number(&object["spec"]["replicas"]) {
-                    "Healthy"
-                } else {
-                    "Degraded"
-                }
+    let health = match kind {
+        "Deployment" | "StatefulSet" | "ReplicaSet" => {
+            if number(&status["readyReplicas"]) >= number(&object["spec"]["replicas"]) {
+                "Healthy"
+            } else {
+                "Degraded"
             }
-            "DaemonSet" => "Healthy",
-            "Pod" => {
-                let ready = status["containerStatuses"]
-                    .as_array()
-                    .is_some_and(|all| all.iter().all(|container| container["ready"] == true));
-                match (status["phase"].as_str(), ready) {
-                    (Some("Succeeded"), _) | (Some("Running"), true) => "Healthy",
-                    (Some("Pending"), _) => "Progressing",
-                    _ => "Degraded",
-                }
+        }
+        "DaemonSet" => "Healthy",
+        "Pod" => {
+            let ready = status["containerStatuses"]
+                .as_array()
+                .is_some_and(|all| all.iter().all(|container| container["ready"] == true));
+            match (status["phase"].as_str(), ready) {
+                (Some("Succeeded"), _) | (Some("Running"), true) => "Healthy",
+                (Some("Pending"), _) => "Progressing",
+                _ => "Degraded",
             }
-            "PersistentVolumeClaim" if status["phase"] == "Bound" => "Healthy",
-            "PersistentVolumeClaim" | "Ingress" => "Progressing",
-            "VirtualMachine" if status["printableStatus"] == "Running" => "Healthy",
-            _ => return None,
-        };
+        }
+        "PersistentVolumeClaim" if status["phase"] == "Bound" => "Healthy",
+        "PersistentVolumeClaim" | "Ingress" => "Progressing",
+        "VirtualMachine" if status["printableStatus"] == "Running" => "Healthy",
+        _ => return None,
+    };
     let mut out = json!({"status": health});
     if health == "Degraded" && kind == "Deployment" {
         out["message"] = json!(format!(
@@ -129,8 +129,8 @@ pub(super) fn resource_tree(world: &World, app: &Value) -> Value {
     let mut parents = Vec::new();
     for resource in app["status"]["resources"].as_array().into_iter().flatten() {
         let kind = str_field(resource, "kind");
-let namespace = str_field(resource, "namespace");
-let name = str_field(resource, "name");
+        let namespace = str_field(resource, "namespace");
+        let name = str_field(resource, "name");
         match world.find(kind, namespace, name) {
             Some(object) => {
                 nodes.push(node(&object, str_field(resource, "group"), &Value::Null));
@@ -211,7 +211,7 @@ pub(super) fn managed_resources(world: &World, app: &Value, request: &ArgoReques
 /// resolves to the commit that was last fetched.
 pub(super) fn manifests(request: &ArgoRequest, app: &Value) -> Result<Value, ArgoError> {
     let git = &request.lab.world.git;
-let place = app_key(app);
+    let place = app_key(app);
     let Some(head) = git.head(&place) else {
         return Ok(json!({}));
     };
@@ -231,7 +231,7 @@ let place = app_key(app);
         let mut manifest = item.manifest.clone();
         let (kind, ..) = item.key();
         let group = str_field(&item.entry, "group");
-let version = version(kind);
+        let version = version(kind);
         manifest["apiVersion"] = json!(format!("{group}/{version}").trim_start_matches('/'));
         json!(manifest.to_string())
     });

@@ -46,8 +46,9 @@ impl<'a> Attributes<'a> {
     }
 
     fn matches(&self, rule: &Value) -> bool {
-        let lists =
-            |field: &str, value: &str| items(&rule[field]).any(|listed| listed == value || listed == "*");
+        let lists = |field: &str, value: &str| {
+            items(&rule[field]).any(|listed| listed == value || listed == "*")
+        };
         lists("operations", self.operation)
             && lists("apiGroups", self.kind.group)
             && lists("resources", self.kind.plural)
@@ -79,8 +80,9 @@ fn items(list: &Value) -> impl Iterator<Item = &Value> {
 
 /// Returns the server's message if a policy denies a request.
 pub(crate) fn denial(world: &World, request: &Attributes<'_>) -> Option<String> {
-    let denies =
-        |binding: &Value| items(&binding["spec"]["validationActions"]).any(|action| action == "Deny");
+    let denies = |binding: &Value| {
+        items(&binding["spec"]["validationActions"]).any(|action| action == "Deny")
+    };
     let bindings = world.shared("ValidatingAdmissionPolicyBinding", denies);
     bindings.iter().find_map(|binding| {
         let name = text(binding, "/spec/policyName");

@@ -295,7 +295,13 @@ fn projects(lab: &Lab, role: Role, name: Option<&str>, accept: &str) -> Response
         let found = items
             .iter()
             .find(|project| project["metadata"]["name"] == name);
-        let missing = || if role.may("get", "namespaces", name) {response::not_found(&discovery::PROJECTS, name)} else {response::forbidden(role.user(), "get", &discovery::PROJECTS, name, name)};
+        let missing = || {
+            if role.may("get", "namespaces", name) {
+                response::not_found(&discovery::PROJECTS, name)
+            } else {
+                response::forbidden(role.user(), "get", &discovery::PROJECTS, name, name)
+            }
+        };
         return found.map_or_else(missing, |project| {
             response::json_response(StatusCode::OK, project)
         });
@@ -303,7 +309,7 @@ fn projects(lab: &Lab, role: Role, name: Option<&str>, accept: &str) -> Response
     let meta = json!({"resourceVersion": lab.world.version().to_string()});
     if accept.contains("as=Table") {
         let rows = items.iter().map(Cow::Borrowed);
-let now = jiff::Timestamp::now().as_second();
+        let now = jiff::Timestamp::now().as_second();
         let body = table::encode(&discovery::PROJECTS, rows, "Metadata", &meta, now);
         return response::encoded_response(StatusCode::OK, Encoding::Json, body);
     }

@@ -39,7 +39,9 @@ pub(super) const PROJECTS: ServedKind = ServedKind {
 fn groups() -> BTreeMap<&'static str, (&'static str, Vec<&'static ServedKind>)> {
     let mut out: BTreeMap<&str, (&str, Vec<&ServedKind>)> = BTreeMap::new();
     for kind in KINDS {
-        let (_, kinds) = out.entry(kind.group).or_insert_with(|| (kind.version, Vec::new()));
+        let (_, kinds) = out
+            .entry(kind.group)
+            .or_insert_with(|| (kind.version, Vec::new()));
         kinds.push(kind);
     }
     out

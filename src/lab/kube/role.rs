@@ -116,7 +116,7 @@ pub(super) fn is_granted(world: &World, review: &Value) -> bool {
     let list = |value: &Value| value.as_array().cloned().unwrap_or_default();
     let is_subject = |subject: &Value| {
         let namespace = text(subject, "/namespace");
-let name = text(subject, "/name");
+        let name = text(subject, "/name");
         review["user"] == format!("system:serviceaccount:{namespace}:{name}")
     };
     let allows = |rule: &Value| {

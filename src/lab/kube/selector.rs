@@ -14,7 +14,7 @@ pub(crate) fn labels(selector: &str, object: &Value) -> bool {
 fn split(selector: &str) -> Vec<String> {
     let mut out = Vec::new();
     let mut depth = 0;
-let mut term = String::new();
+    let mut term = String::new();
     for c in selector.chars() {
         match c {
             '(' => depth += 1,

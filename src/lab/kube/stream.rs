@@ -84,7 +84,7 @@ fn page(
     let namespace = &request.namespace;
     lab.world.scan_in(request.kind, namespace, after, |all| {
         let mut parts = Vec::new();
-let mut part = Vec::new();
+        let mut part = Vec::new();
         let mut last = None;
         for stored in (&mut *all).take(PAGE) {
             let object = stored.value();
@@ -363,7 +363,7 @@ impl LogSource {
     /// Returns the kubelet's message for a log that does not exist.
     fn missing(&self, pod: &Value) -> String {
         let container = &self.container;
-let name = &self.pod;
+        let name = &self.pod;
         if self.previous {
             return format!(
                 "previous terminated container \"{container}\" in pod \"{name}\" not found"
@@ -447,7 +447,10 @@ let name = &self.pod;
                 () = tx.closed() => return,
                 () = self.lab.stopped() => return,
             }
-let now = match self.read() { Some(now) if self.is_running() => now, _ => String::new(), };
+            let now = match self.read() {
+                Some(now) if self.is_running() => now,
+                _ => String::new(),
+            };
             let added = now.get(length..).unwrap_or_default();
             if !self.send_lines(tx, added.lines(), Timestamp::now()).await {
                 return;

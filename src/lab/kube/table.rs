@@ -480,8 +480,8 @@ pub(super) fn age(since: &str, now: i64) -> String {
     };
     let seconds = (now - since.as_second()).max(0);
     let minutes = seconds / 60;
-let hours = seconds / 3600;
-let days = seconds / 86_400;
+    let hours = seconds / 3600;
+    let days = seconds / 86_400;
     // Show two units while the smaller one is still significant.
     let two = |big: i64, unit: &str, small: i64, less: &str| match small {
         0 => format!("{big}{unit}"),

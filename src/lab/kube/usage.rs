@@ -68,7 +68,9 @@ fn lasting_containers(pod: &Value) -> impl Iterator<Item = &Value> {
 fn used_by(pod: &Value) -> (u64, u64) {
     lasting_containers(pod)
         .map(|container| used(pod, container))
-        .fold((0, 0), |(all_cpu, all_memory), (cpu, memory)| (all_cpu + cpu, all_memory + memory))
+        .fold((0, 0), |(all_cpu, all_memory), (cpu, memory)| {
+            (all_cpu + cpu, all_memory + memory)
+        })
 }
 
 fn stamp() -> String {

@@ -148,8 +148,8 @@ fn create(lab: &Lab, request: &KubeRequest, mut object: Value, dry: bool) -> Res
         return denial;
     }
     if dry {
-        if name.is_empty() && let Some(prefix) = object["metadata"]["generateName"]
-            .as_str()
+        if name.is_empty()
+            && let Some(prefix) = object["metadata"]["generateName"].as_str()
         {
             let serial = lab.world.version();
             let generated = format!("{prefix}{}", name_suffix(serial));
@@ -260,7 +260,7 @@ fn change(
     let work = |object: &mut Value| -> Result<(), WriteError> {
         let before = object.clone();
         let kept_version = object["metadata"]["resourceVersion"].clone();
-let kept_uid = object["metadata"]["uid"].clone();
+        let kept_uid = object["metadata"]["uid"].clone();
         match (verb, content.as_str()) {
             ("update", _) if request.sub == "status" => {
                 preconditions(&before, sent)?;
@@ -348,9 +348,8 @@ fn remove(lab: &Lab, request: &KubeRequest, object: &Value) {
     let name = object["metadata"]["name"].as_str().unwrap_or_default();
     let now = jiff::Timestamp::now();
     let is_defined = |kind: &&ServedKind| format!("{}.{}", kind.plural, kind.group) == name;
-    if request.kind.kind == CRD && let Some(kind) = KINDS
-        .iter()
-        .find(is_defined)
+    if request.kind.kind == CRD
+        && let Some(kind) = KINDS.iter().find(is_defined)
     {
         for inner in lab.world.all(kind.kind) {
             let text = |field: &str| inner["metadata"][field].as_str().unwrap_or_default();

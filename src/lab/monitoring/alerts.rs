@@ -122,7 +122,7 @@ impl Rules<'_> {
     fn volumes(&mut self) {
         for volume in usage::mounted_volumes(self.world) {
             let namespace = &volume.namespace;
-let name = &volume.name;
+            let name = &volume.name;
             if volume.used > volume.capacity / 100 * 97 {
                 self.fire(
                     ("KubePersistentVolumeFillingUp", "critical"),

@@ -172,7 +172,7 @@ fn peak_memory(lab: &Lab, query: &str) -> Option<Series> {
         values.next()?.ok()
     };
     let namespace = matcher("namespace=")?;
-let name = matcher("container=")?;
+    let name = matcher("container=")?;
     let pattern = Regex::new(&format!("^(?:{})$", matcher("pod=~")?)).ok()?;
     let pods = lab.world.matching("Pod", |pod| {
         pod["metadata"]["namespace"] == *namespace && pattern.is_match(text(pod, "/metadata/name"))

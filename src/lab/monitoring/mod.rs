@@ -132,11 +132,11 @@ fn alertmanager_api(lab: &Lab, request: &Request<'_>) -> Response {
     let silences = || lab.silences.lock().unwrap_or_else(PoisonError::into_inner);
     let outage = Outage::active(&lab.alertmanager_outage).unwrap_or_default();
     let path = request.path;
-let now = Timestamp::now();
+    let now = Timestamp::now();
     match (request.method.as_str(), path) {
         ("GET", "/api/v2/alerts") => {
             let firing = alerts::firing(&lab.world);
-let silences = silences();
+            let silences = silences();
             let alerts = firing.iter();
             let alerts = alerts.map(|alert| alert.of_alertmanager(&silences, now));
             json_response(200, &alerts.collect())

@@ -47,7 +47,11 @@ fn sample(series: &history::Series, at: i64, now: i64) -> Value {
 /// Handles `/api/v1/query`.
 pub(super) fn instant(lab: &Lab, parameters: &Parameters) -> Result<Value, QueryError> {
     let now = Timestamp::now().as_second();
-    let at = if parameters.contains_key("time") {time(parameters, "time")?} else {now};
+    let at = if parameters.contains_key("time") {
+        time(parameters, "time")?
+    } else {
+        now
+    };
     let all = series(lab, parameters)?;
     let result = all
         .iter()
@@ -58,7 +62,7 @@ pub(super) fn instant(lab: &Lab, parameters: &Parameters) -> Result<Value, Query
 /// Handles `/api/v1/query_range`.
 pub(super) fn range(lab: &Lab, parameters: &Parameters) -> Result<Value, QueryError> {
     let start = time(parameters, "start")?;
-let end = time(parameters, "end")?;
+    let end = time(parameters, "end")?;
     let step = parameters.get("step");
     let step = step.and_then(|step| step.trim_end_matches('s').parse::<i64>().ok());
     let step = step.filter(|step| *step > 0).ok_or(QueryError::Step)?;

@@ -128,7 +128,7 @@ impl GuestAction {
     /// the task.
     pub(super) fn immediate_error(&self, guest: &Guest) -> Option<String> {
         let running = guest.since.is_some();
-let id = guest.id;
+        let id = guest.id;
         let container = guest.kind == "lxc";
         match self {
             Self::Start if running && container => Some(format!("CT {id} already running")),
@@ -210,7 +210,9 @@ let id = guest.id;
             // The guest is stopped first, and stays stopped unless the snapshot includes memory.
             Self::Rollback { name, .. } => {
                 let snapshot = guest.snapshot(name);
-                if let Some((at, resumes)) = snapshot.map(|snapshot| (snapshot.at, snapshot.vmstate)) {
+                if let Some((at, resumes)) =
+                    snapshot.map(|snapshot| (snapshot.at, snapshot.vmstate))
+                {
                     guest.since = resumes.then_some(now);
                     guest.detach_volumes_after(at);
                 }

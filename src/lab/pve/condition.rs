@@ -27,7 +27,7 @@ pub(super) struct Condition {
 /// Gives a guest a fault. Returns whether it is one of these.
 pub(super) fn inject(guest: &mut Guest, name: &str) -> bool {
     let is_container = guest.kind == "lxc";
-let condition = &mut guest.condition;
+    let condition = &mut guest.condition;
     match name {
         "disk-full" if is_container => condition.has_full_disk = true,
         "memory-full" => condition.has_full_memory = true,
@@ -63,7 +63,7 @@ impl Guest {
     /// Returns the response for `pending`: every setting, with its next value if that differs.
     pub(super) fn pending_rows(&self) -> Value {
         let current = self.listed_config(true);
-let next = self.listed_config(false);
+        let next = self.listed_config(false);
         let settings = current.as_object().into_iter().flatten();
         let rows = settings.map(|(key, value)| {
             let mut row = json!({"key": key, "value": value});

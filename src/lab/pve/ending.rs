@@ -26,7 +26,7 @@ impl Ending {
         };
         let is_container = guest.kind == "lxc";
         let id = guest.id;
-let quirks = &guest.quirks;
+        let quirks = &guest.quirks;
         if action.ha_request(guest).is_some() {
             return match guest.ha {
                 Some("error") => Self::failed("command 'ha-manager' failed: exit code 255"),
@@ -37,7 +37,11 @@ let quirks = &guest.quirks;
             return backup_failure(job, guest).unwrap_or(done);
         }
         if is_blocked {
-            let file = if is_container {format!("/run/lock/lxc/pve-config-{id}.lock")} else {format!("/var/lock/qemu-server/lock-{id}.conf")};
+            let file = if is_container {
+                format!("/run/lock/lxc/pve-config-{id}.lock")
+            } else {
+                format!("/var/lock/qemu-server/lock-{id}.conf")
+            };
             return Self {
                 seconds: LOCK_WAIT,
                 ..Self::failed(&format!("can't lock file '{file}' - got timeout"))
@@ -49,7 +53,11 @@ let quirks = &guest.quirks;
         match action {
             GuestAction::Shutdown if quirks.ignores_shutdown => Self {
                 seconds: SHUTDOWN_TIMEOUT,
-                ..Self::failed(if is_container {"container did not stop"} else {"VM quit/powerdown failed - got timeout"})
+                ..Self::failed(if is_container {
+                    "container did not stop"
+                } else {
+                    "VM quit/powerdown failed - got timeout"
+                })
             },
             GuestAction::Start if quirks.next_start_fails && is_container => Self {
                 log: vec![
@@ -91,7 +99,7 @@ let quirks = &guest.quirks;
 /// Returns the end of a backup that fails. Its reason is only in the log.
 fn backup_failure(job: &BackupJob, guest: &Guest) -> Option<Ending> {
     let id = guest.id;
-let storage = &job.storage;
+    let storage = &job.storage;
     let mut log = vec![format!(
         "INFO: starting new backup job: vzdump {id} --storage {storage} --mode snapshot"
     )];

@@ -29,7 +29,11 @@ pub(super) fn disks(request: &PveRequest<'_>, rest: &[&str]) -> PveResult {
                 device("/dev/sda3", "ONLINE", Vec::new()),
                 device("/dev/sdb3", second, Vec::new()),
             ];
-            let errors = if has(HostFault::ZfsDataErrors) {"3 data errors, use '-v' for a list"} else {"No known data errors"};
+            let errors = if has(HostFault::ZfsDataErrors) {
+                "3 data errors, use '-v' for a list"
+            } else {
+                "No known data errors"
+            };
             let pool = device("rpool", health, vec![device("mirror-0", health, leaves)]);
             Ok(
                 json!({"name": "rpool", "state": health, "errors": errors, "leaf": 0, "children": [pool]}),
@@ -86,8 +90,10 @@ pub(super) fn apt(request: &PveRequest<'_>, rest: &[&str]) -> PveResult {
     match rest {
         ["update"] => {
             request.require(&acl_path, "Sys.Modify")?;
-if !has_updates { return Ok(json!([])); }
-Ok(json!([manager, package("openssl", "3.5.1-1", "3.5.4-1")]))
+            if !has_updates {
+                return Ok(json!([]));
+            }
+            Ok(json!([manager, package("openssl", "3.5.1-1", "3.5.4-1")]))
         }
         ["versions"] => {
             request.require(&acl_path, "Sys.Audit")?;

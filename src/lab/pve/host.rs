@@ -207,7 +207,7 @@ impl Host {
         };
         (guest.since, guest.frozen, guest.quirks.next_start_fails) = (None, None, true);
         let id = guest.id;
-let an_hour_ago = jiff::Timestamp::now().as_second() - 3600;
+        let an_hour_ago = jiff::Timestamp::now().as_second() - 3600;
         self.start_task(id, GuestAction::Start, "root@pam", an_hour_ago);
         true
     }
@@ -250,7 +250,7 @@ let an_hour_ago = jiff::Timestamp::now().as_second() - 3600;
         while let Some(task) = self.tasks.get_mut(nth) {
             if let Some(id) = task.finish_if_due(&mut self.guests, now) {
                 let user = task.user.clone();
-let ended = task.due;
+                let ended = task.due;
                 self.start_task(id, GuestAction::Start, &user, ended);
             }
             nth += 1;
@@ -342,7 +342,11 @@ let ended = task.due;
         let all = self.report.iter().zip(&self.guests);
         all.filter(|(_, guest)| request.may(&format!("/vms/{}", guest.id), "VM.Audit"))
             .map(|(row, guest)| {
-                let mut row = if self.faults.is_pvestatd_dead() {guest.unknown_row()} else {row.clone()};
+                let mut row = if self.faults.is_pvestatd_dead() {
+                    guest.unknown_row()
+                } else {
+                    row.clone()
+                };
                 if let Some(fields) = row.as_object_mut() {
                     fields.remove("lock");
                     if let Some(lock) = guest.lock {
@@ -434,7 +438,7 @@ let ended = task.due;
             "status" => Ok((task.status(request.now), None)),
             "log" => {
                 let start = request.number("start", 0);
-let limit = request.number("limit", 50);
+                let limit = request.number("limit", 50);
                 let (rows, total) = task.log(start, limit, request.now);
                 Ok((rows, Some(total)))
             }

@@ -56,15 +56,15 @@ impl Node {
     /// Returns the rows of the host and of its default SDN zone in `/cluster/resources`.
     pub(super) fn resource_rows(&self, request: &PveRequest<'_>) -> (Value, Option<Value>) {
         let mut row = self.row(request);
-let name = self.name;
+        let name = self.name;
         if self.online {
             row["cgroup-mode"] = json!(2);
         }
         let zone = if request.release.is_nine() {
-                json!({"id": format!("network/{name}/zone/localnetwork"), "type": "network", "network-type": "zone", "network": "localnetwork", "node": name, "status": "ok"})
-            } else {
-                json!({"id": format!("sdn/{name}/localnetwork"), "type": "sdn", "sdn": "localnetwork", "node": name, "status": "ok"})
-            };
+            json!({"id": format!("network/{name}/zone/localnetwork"), "type": "network", "network-type": "zone", "network": "localnetwork", "node": name, "status": "ok"})
+        } else {
+            json!({"id": format!("sdn/{name}/localnetwork"), "type": "sdn", "sdn": "localnetwork", "node": name, "status": "ok"})
+        };
         let is_visible = self.online && request.may("/sdn/zones/localnetwork", "SDN.Audit");
         (row, is_visible.then_some(zone))
     }
@@ -94,7 +94,8 @@ pub(super) fn status(request: &PveRequest<'_>) -> Value {
         "6.5.11-8-pve"
     };
     let version = request.version();
-    let [number, commit] = ["version", "repoid"].map(|field| version[field].as_str().unwrap_or_default());
+    let [number, commit] =
+        ["version", "repoid"].map(|field| version[field].as_str().unwrap_or_default());
     out["pveversion"] = json!(format!("pve-manager/{number}/{commit}"));
     out["kversion"] = json!(format!("Linux {kernel} #1 SMP"));
     out["current-kernel"] =

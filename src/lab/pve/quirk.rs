@@ -55,7 +55,7 @@ pub(super) fn inject(guest: &mut Guest, name: &str) -> bool {
 
 fn attach(guest: &mut Guest, host_path: Option<&str>, since: i64, backed_up_since: Option<i64>) {
     let id = guest.id;
-let nth = guest.volumes.len();
+    let nth = guest.volumes.len();
     let (key, volume) = match guest.kind {
         "lxc" => (format!("mp{nth}"), "subvol"),
         _ => (format!("scsi{}", nth + 1), "vm"),

@@ -241,7 +241,10 @@ fn content(request: &PveRequest<'_>, guests: &[Guest], name: &str) -> PveResult 
             .is_none_or(|id| id.parse::<u32>().is_ok_and(|id| row["vmid"] == id))
     };
     let made = guests.iter().flat_map(|guest| {
-        let here = guest.backups.iter().filter(move |backup| backup.storage == name);
+        let here = guest
+            .backups
+            .iter()
+            .filter(move |backup| backup.storage == name);
         here.map(move |backup| {
             let (id, mut row) = archive(name, guest.id, guest.kind, backup.at);
             if backup.is_protected {

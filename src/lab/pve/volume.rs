@@ -21,7 +21,7 @@ impl Volume {
     /// Returns its value in the configuration at a time.
     pub(super) fn entry(&self, at: i64) -> String {
         let key = &self.key;
-let id = &self.id;
+        let id = &self.id;
         let is_backed_up = self.backed_up_since.is_some_and(|since| since <= at);
         match (key.starts_with("mp"), is_backed_up) {
             _ if key.starts_with("unused") => id.clone(),

@@ -53,8 +53,8 @@ impl Retention {
     fn error(self, job: &BackupJob, backups: &[Value]) -> Option<String> {
         let protected = backups.iter().filter(|row| row["protected"] == 1).count();
         let keep = self.keep_last;
-let max = self.max_protected;
-let storage = &job.storage;
+        let max = self.max_protected;
+        let storage = &job.storage;
         if job.is_protected {
             return (protected >= max).then(|| {
                 format!(
@@ -203,7 +203,9 @@ fn config_row(status: &Value, retention: Option<Retention>) -> Value {
         _ => {}
     }
     let content = status["content"].as_str().unwrap_or_default();
-    if content.contains("backup") && let Some(retention) = retention {
+    if content.contains("backup")
+        && let Some(retention) = retention
+    {
         row["prune-backups"] = json!(retention.prune_backups());
         row["max-protected-backups"] = json!(retention.max_protected);
     }

@@ -34,7 +34,7 @@ pub(super) fn files(world: &World, apps: &[(&Value, &[Item])]) -> Result<Files, 
     let mut files = Files::from([("README.md".to_owned(), README.to_owned())]);
     for (app, items) in apps {
         let name = text(app, "/metadata/name");
-let path = text(app, "/spec/source/path");
+        let path = text(app, "/spec/source/path");
         let is_kustomized = name != ROOT_APP;
         let base = path.strip_suffix("/overlays/prod");
         let dir = base.map_or_else(|| path.to_owned(), |app| format!("{app}/base"));

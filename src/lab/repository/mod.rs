@@ -69,7 +69,7 @@ impl Repository {
         let lock = previous::lock(&folder)?;
         let previous = previous::set_aside(&folder)?;
         let origin = folder.join(ORIGIN);
-let checkout = folder.join(CHECKOUT);
+        let checkout = folder.join(CHECKOUT);
         let url = url::Url::from_file_path(&origin)
             .map_err(|()| io::Error::other("the directory has no file URL"))?
             .to_string();

@@ -129,9 +129,9 @@ pub(crate) async fn keep_busy(lab: &Lab, scale: &Scale) {
     let pods = lab.world.keys(kind);
     let began = std::time::Instant::now();
     let mut made = 0;
-let mut next = 0;
+    let mut next = 0;
     let mut reaped = began;
-let mut version = lab.world.version();
+    let mut version = lab.world.version();
     loop {
         tokio::select! {
             _ = ticker.tick() => {}
@@ -192,7 +192,7 @@ const HISTORY_ENTRIES: i64 = 10;
 fn applications(world: &World, count: usize, now: jiff::Timestamp) {
     for nth in 0..count {
         let name = format!("app-{nth:05}");
-let app_namespace = format!("scale-{nth:05}");
+        let app_namespace = format!("scale-{nth:05}");
         put(world, team_namespace(&app_namespace), now);
         let config = format!("{name}-config");
         put(

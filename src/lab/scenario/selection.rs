@@ -40,7 +40,7 @@ impl Selection {
     pub(crate) fn of(names: &[String], default: &str) -> Self {
         let given = names.iter().map(String::as_str);
         let mut faults = Vec::<String>::new();
-let mut baseline = Baseline::Healthy;
+        let mut baseline = Baseline::Healthy;
         for name in given.chain(names.is_empty().then_some(default)) {
             match name {
                 Self::ALL => {

@@ -218,8 +218,8 @@ mod tests {
     #[test]
     fn all_rows_parse_and_their_references_exist() {
         let loads = workloads();
-let claims = claims();
-let apps = apps();
+        let claims = claims();
+        let apps = apps();
         assert_eq!(loads.len(), rows(WORKLOADS).count());
         assert_eq!(claims.len(), rows(CLAIMS).count());
         assert_eq!(apps.len(), rows(APPS).count());

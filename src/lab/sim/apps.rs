@@ -39,7 +39,7 @@ pub(crate) fn health(world: &World, resources: &[Value]) -> &'static str {
     let mut worst = "Healthy";
     for resource in resources {
         let kind = text(resource, "/kind");
-let namespace = text(resource, "/namespace");
+        let namespace = text(resource, "/namespace");
         let Some(object) = world.find(kind, namespace, text(resource, "/name")) else {
             continue;
         };
@@ -61,7 +61,7 @@ let namespace = text(resource, "/namespace");
 /// Returns the last operation that an application has at startup.
 pub(crate) fn past_operation(world: &World) -> Value {
     let began = world.began;
-let revision = world.git.first_synced();
+    let revision = world.git.first_synced();
     json!({"phase": "Succeeded", "message": "successfully synced (all tasks run)", "startedAt": before(began, LAST_SYNC_MINUTES + 1), "finishedAt": before(began, LAST_SYNC_MINUTES), "operation": {"initiatedBy": {"automated": true}, "sync": {"revision": revision}}, "syncResult": {"revision": revision, "resources": []}})
 }
 
@@ -82,7 +82,7 @@ pub(crate) fn too_long_manifest() -> Value {
 /// Returns the status of an application whose CRD is too long for an annotation.
 pub(crate) fn too_long(world: &World, app: &Value) -> Value {
     let began = world.began;
-let revision = world.git.first_synced();
+    let revision = world.git.first_synced();
     let cause = format!(
         "{CRD}.apiextensions.k8s.io \"{TOO_LONG}\" is invalid: metadata.annotations: Too long: may not be more than 262144 bytes"
     );
@@ -103,7 +103,7 @@ let revision = world.git.first_synced();
 /// Returns the status of an application whose self-heal conflicts with an autoscaler.
 pub(crate) fn fight(world: &World, app: &Value) -> Value {
     let began = world.began;
-let revision = world.git.first_synced();
+    let revision = world.git.first_synced();
     let resources: Vec<Value> = app["status"]["resources"]
         .as_array()
         .into_iter()

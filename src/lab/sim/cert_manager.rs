@@ -36,7 +36,9 @@ pub(super) fn tick(world: &World, at: Timestamp) {
 
 fn is_triggered(certificate: &Value) -> bool {
     let issuing = condition(certificate, "Issuing");
-    issuing.is_some_and(|condition| condition["status"] == "True" && condition["reason"] == "ManuallyTriggered")
+    issuing.is_some_and(|condition| {
+        condition["status"] == "True" && condition["reason"] == "ManuallyTriggered"
+    })
 }
 
 fn answer(certificate: &mut Value, at: Timestamp) {

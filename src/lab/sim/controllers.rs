@@ -102,7 +102,7 @@ fn write_status(
     at: Timestamp,
 ) {
     let namespace = text(workload, "/metadata/namespace");
-let name = text(workload, "/metadata/name");
+    let name = text(workload, "/metadata/name");
     let PodCounts {
         wanted,
         current: there,
@@ -204,7 +204,7 @@ fn rollout(before: &Value, set: &Value, count: &PodCounts, at: Timestamp) -> Val
 /// Returns the ReplicaSet for a Deployment's current template and scales older ones to zero.
 fn replica_set(world: &World, deployment: &Value, wanted: usize, at: Timestamp) -> Value {
     let namespace = text(deployment, "/metadata/namespace");
-let name = text(deployment, "/metadata/name");
+    let name = text(deployment, "/metadata/name");
     let template = &deployment["spec"]["template"];
     let hash = template_hash(&template.to_string());
     let set_name = format!("{name}-{hash}");
@@ -284,7 +284,7 @@ fn set_revision(world: &World, kind: &str, namespace: &str, name: &str, revision
 fn retire(world: &World, others: &[Value], at: Timestamp) {
     for old in others.iter().filter(|old| old["spec"]["replicas"] != 0) {
         let namespace = text(old, "/metadata/namespace");
-let old_name = text(old, "/metadata/name");
+        let old_name = text(old, "/metadata/name");
         world.edit("ReplicaSet", namespace, old_name, |stored| {
             stored["spec"]["replicas"] = json!(0);
         });

@@ -65,6 +65,6 @@ pub(crate) fn done(began: &str, ended: &str) -> Value {
 
 fn set_status(world: &World, job: &Value, status: Value) {
     let namespace = text(job, "/metadata/namespace");
-let name = text(job, "/metadata/name");
+    let name = text(job, "/metadata/name");
     world.edit("Job", namespace, name, |stored| stored["status"] = status);
 }

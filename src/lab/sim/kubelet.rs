@@ -33,7 +33,7 @@ pub(super) fn tick(world: &World, at: Timestamp) {
     };
     for lease in world.matching("Lease", due) {
         let namespace = text(&lease, "/metadata/namespace");
-let name = text(&lease, "/metadata/name");
+        let name = text(&lease, "/metadata/name");
         world.edit("Lease", namespace, name, |stored| {
             stored["spec"]["renewTime"] = json!(at.strftime("%Y-%m-%dT%H:%M:%S.%6fZ").to_string());
         });
@@ -79,7 +79,7 @@ fn has_work(pod: &Value, faulty_namespaces: &BTreeSet<String>) -> bool {
 /// deleted.
 fn kubelet(world: &World, pod: &Value, at: Timestamp) {
     let namespace = text(pod, "/metadata/namespace");
-let name = text(pod, "/metadata/name");
+    let name = text(pod, "/metadata/name");
     if let Ok(since) = text(pod, "/metadata/deletionTimestamp").parse::<Timestamp>() {
         if at.as_second() - since.as_second() >= TERMINATION_SECONDS
             && let Some(kind) = crate::lab::kube::kinds::of_kind("Pod")
@@ -127,7 +127,7 @@ fn run(world: &World, pod: &Value, at: Timestamp) {
         return;
     }
     let namespace = text(pod, "/metadata/namespace");
-let name = text(pod, "/metadata/name");
+    let name = text(pod, "/metadata/name");
     let time = stamp(at);
     let before = &pod["status"]["containerStatuses"][0];
     let has_crashed = before["state"]["waiting"]["reason"] == "CrashLoopBackOff";
@@ -193,7 +193,13 @@ fn is_affected(pod: &Value, container: &Value) -> bool {
 
 /// Returns a pod's container statuses. `failing` gives that of an affected one from its name and image.
 fn statuses_with_failure(pod: &Value, failing: impl Fn(&str, &str) -> Value, since: &str) -> Value {
-    let status = |container: &Value| if is_affected(pod, container) {failing(text(container, "/name"), text(container, "/image"))} else {running(container, since)};
+    let status = |container: &Value| {
+        if is_affected(pod, container) {
+            failing(text(container, "/name"), text(container, "/image"))
+        } else {
+            running(container, since)
+        }
+    };
     list(pod, "/spec/containers").iter().map(status).collect()
 }
 
@@ -211,7 +217,7 @@ fn fail(world: &World, pod: &Value, crash: &Crash, at: Timestamp) {
 /// Restarts the container and lets it exit again once its back-off has elapsed.
 fn exit(world: &World, pod: &Value, (code, reason, log): (i64, &str, &str), at: Timestamp) {
     let namespace = text(pod, "/metadata/namespace");
-let name = text(pod, "/metadata/name");
+    let name = text(pod, "/metadata/name");
     let (container, _) = first_container(pod);
     let status = &pod["status"]["containerStatuses"][0];
     let restarts = status["restartCount"].as_i64().unwrap_or(0);
@@ -290,7 +296,7 @@ fn wait(
     let tag = image.rsplit_once(':').map_or("latest", |(_, tag)| tag);
     let failing = |container: &str, image: &str| json!({"name": container, "image": image, "imageID": "", "ready": false, "started": false, "restartCount": 0, "state": {"waiting": {"reason": reason, "message": message}}, "lastState": {}});
     let namespace = text(pod, "/metadata/namespace");
-let name = text(pod, "/metadata/name");
+    let name = text(pod, "/metadata/name");
     world.edit("Pod", namespace, name, |stored| {
         stored["status"] = json!({"phase": "Pending", "qosClass": "Burstable", "startTime": time, "conditions": conditions(false, &time), "containerStatuses": statuses_with_failure(pod, failing, &time)});
     });

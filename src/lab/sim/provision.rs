@@ -24,7 +24,7 @@ pub(crate) const PROTECTION: &str = "kubernetes.io/pv-protection";
 pub(crate) fn reconcile_pvcs(world: &World, at: Timestamp) {
     for claim in world.shared(CLAIM, |_| true) {
         let namespace = text(&claim, "/metadata/namespace");
-let name = text(&claim, "/metadata/name");
+        let name = text(&claim, "/metadata/name");
         if !claim["metadata"]["deletionTimestamp"].is_null() {
             release(world, namespace, name);
             continue;
@@ -91,7 +91,7 @@ pub(crate) fn pin(world: &World, pod: &Value, node: &str) {
 fn record_failure(world: &World, claim: &Value, at: Timestamp) {
     democratic_csi::time_out(world, claim, at);
     let namespace = text(claim, "/metadata/namespace");
-let name = text(claim, "/metadata/name");
+    let name = text(claim, "/metadata/name");
     event(
         world,
         claim,
@@ -152,7 +152,7 @@ fn grow(world: &World, claim: &Value) {
     let wanted = &claim["spec"]["resources"]["requests"]["storage"];
     if size(wanted) > size(&claim["status"]["capacity"]["storage"]) {
         let namespace = text(claim, "/metadata/namespace");
-let name = text(claim, "/metadata/name");
+        let name = text(claim, "/metadata/name");
         world.edit(VOLUME, "", text(claim, "/spec/volumeName"), |stored| {
             stored["spec"]["capacity"]["storage"] = wanted.clone();
         });
@@ -209,7 +209,7 @@ fn bind(world: &World, claim: &Value, class: &Value, at: Timestamp) {
     let driver = text(class, "/provisioner");
     let policy = class["reclaimPolicy"].as_str().unwrap_or("Delete");
     let namespace = text(claim, "/metadata/namespace");
-let name = text(claim, "/metadata/name");
+    let name = text(claim, "/metadata/name");
     let volume = format!("pvc-{}", text(claim, "/metadata/uid"));
     let size = claim["spec"]["resources"]["requests"]["storage"].clone();
     let mut backend = json!({"driver": driver, "volumeHandle": volume});

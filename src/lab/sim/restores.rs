@@ -69,7 +69,7 @@ pub(super) fn tick(world: &World, at: Timestamp) {
 /// Creates the missing objects, and returns the first status.
 fn start(world: &World, restore: &Value, at: Timestamp) -> Value {
     let spec = &restore["spec"];
-let backup = text(restore, "/spec/backupName");
+    let backup = text(restore, "/spec/backupName");
     if world.find("Backup", NAMESPACE, backup).is_none() {
         let error = format!("Error retrieving backup: backup.velero.io \"{backup}\" not found");
         return json!({"phase": "FailedValidation", "validationErrors": [error]});
@@ -97,7 +97,7 @@ let backup = text(restore, "/spec/backupName");
 
 fn create(world: &World, restore: &Value, stored: &Value, into: &str, at: Timestamp) {
     let meta = &stored["metadata"];
-let name = text(stored, "/metadata/name");
+    let name = text(stored, "/metadata/name");
     let mut object = stored.clone();
     object["metadata"] = json!({"namespace": into, "name": name});
     for field in ["labels", "annotations", "finalizers"] {
@@ -133,7 +133,9 @@ let name = text(stored, "/metadata/name");
     };
     let is_restorable = |copy: &&Value| {
         let mut volumes = items(&created["spec"]["volumes"]).iter();
-        !volumes.any(|volume| volume["name"] == copy["spec"]["volume"] && volume["downwardAPI"].is_object())
+        !volumes.any(|volume| {
+            volume["name"] == copy["spec"]["volume"] && volume["downwardAPI"].is_object()
+        })
     };
     for copy in copies.iter().filter(is_restorable) {
         let restore = text(restore, "/metadata/name");

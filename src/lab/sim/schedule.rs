@@ -259,7 +259,7 @@ fn is_preferred(node: &Value, pod: &Value) -> bool {
 
 fn bind(world: &World, pod: &Value, node: &str, at: Timestamp) {
     let namespace = text(pod, "/metadata/namespace");
-let name = text(pod, "/metadata/name");
+    let name = text(pod, "/metadata/name");
     provision::pin(world, pod, node);
     world.edit("Pod", namespace, name, |pod| {
         pod["spec"]["nodeName"] = json!(node);
@@ -354,7 +354,7 @@ mod tests {
         let rule = json!({"maxSkew": 1, "topologyKey": "host", "whenUnsatisfiable": "DoNotSchedule", "labelSelector": {"matchLabels": {"app": "web"}}});
         let new = pod(json!({"topologySpreadConstraints": [rule]}));
         let nodes = [node("a"), node("b")];
-let running = [Arc::new(pod(json!({"nodeName": "b"})))];
+        let running = [Arc::new(pod(json!({"nodeName": "b"})))];
         assert!(keeps_spread(&nodes[0], &new, &nodes, &running));
         assert!(!keeps_spread(&nodes[1], &new, &nodes, &running));
     }

@@ -57,7 +57,7 @@ fn is_in_dataset(world: &World, snapshot: &Value) -> bool {
 /// stays ready.
 pub(super) fn missing_source(world: &World, pvc: &Value) -> Option<String> {
     let namespace = text(pvc, "/metadata/namespace");
-let name = text(pvc, "/spec/dataSource/name");
+    let name = text(pvc, "/spec/dataSource/name");
     let snapshot = world.find("VolumeSnapshot", namespace, name)?;
     let original = world
         .archived(text(&snapshot, "/status/boundVolumeSnapshotContentName"))

@@ -16,7 +16,7 @@ const VOLUME: &str = "PersistentVolume";
 /// Returns whether the PVC needs no new volume.
 pub(super) fn bind_existing(world: &World, claim: &Value, at: Timestamp) -> bool {
     let meta = &claim["metadata"];
-let wanted = text(claim, "/spec/volumeName");
+    let wanted = text(claim, "/spec/volumeName");
     let fits = |volume: &Value| {
         let reference = &volume["spec"]["claimRef"];
         let is_reserved = reference["namespace"] == meta["namespace"]
@@ -47,7 +47,7 @@ let wanted = text(claim, "/spec/volumeName");
         set_phase(stored, "Bound", at);
     });
     let namespace = text(meta, "/namespace");
-let claim_name = text(meta, "/name");
+    let claim_name = text(meta, "/name");
     world.edit(CLAIM, namespace, claim_name, |stored| {
         stored["spec"]["volumeName"] = json!(name);
         stored["status"] = json!({"phase": "Bound", "accessModes": volume["spec"]["accessModes"], "capacity": volume["spec"]["capacity"]});
@@ -60,7 +60,7 @@ let claim_name = text(meta, "/name");
 pub(super) fn reconcile(world: &World, at: Timestamp) {
     for volume in world.shared(VOLUME, |_| true) {
         let name = text(&volume, "/metadata/name");
-let reference = &volume["spec"]["claimRef"];
+        let reference = &volume["spec"]["claimRef"];
         let claim = world.find(
             CLAIM,
             text(reference, "/namespace"),

@@ -132,7 +132,7 @@ impl World {
         visit: impl FnOnce(&Value) -> T,
     ) -> Option<T> {
         let kind = of_kind(kind)?;
-let key = (namespace.to_owned(), name.to_owned());
+        let key = (namespace.to_owned(), name.to_owned());
         self.with(|state| {
             let stored = state.objects.get(&(kind.group, kind.plural))?.get(&key)?;
             Some(visit(&stored.value()))

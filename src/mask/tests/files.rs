@@ -82,7 +82,10 @@ const LOGS: &[&str] = &[
 
 pub(super) fn as_output(command: &str, output: &str) -> String {
     let mut masker = OutputMasker::stdout(command);
-    let mut lines: Vec<String> = output.lines().filter_map(|line| masker.mask(line)).collect();
+    let mut lines: Vec<String> = output
+        .lines()
+        .filter_map(|line| masker.mask(line))
+        .collect();
     lines.extend(masker.finish());
     lines.join("\n") + "\n"
 }

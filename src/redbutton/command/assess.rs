@@ -53,7 +53,7 @@ impl Assessment {
     /// Whether the assessment of a command depends on the cluster.
     pub(crate) fn reads_cluster(judgement: &Judgement) -> bool {
         let nothing = Inventory::new();
-let profile = Profile::default();
+        let profile = Profile::default();
         plan_command(judgement, &nothing, &profile, Time::UNIX_EPOCH).is_some()
             || reached_by(judgement, &nothing, Context::Any).depends_on_cluster()
     }
@@ -317,5 +317,9 @@ fn add_unread_pvcs(
 }
 
 fn typed_push(judgement: &Judgement) -> Option<TypedPush> {
-    if judgement.shell { None } else { TypedPush::parse(&judgement.line) }
+    if judgement.shell {
+        None
+    } else {
+        TypedPush::parse(&judgement.line)
+    }
 }

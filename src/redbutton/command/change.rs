@@ -49,7 +49,8 @@ impl TypedCommand {
             None => self.without_plan(),
         };
         let mut results = self.assessment.effect().predictions().iter();
-        let stays_down = results.any(|predicted| matches!(predicted.result, Prediction::StaysDown(_)));
+        let stays_down =
+            results.any(|predicted| matches!(predicted.result, Prediction::StaysDown(_)));
         let summary = Summary {
             context: context.into(),
             namespace: namespace.map(str::to_owned),
@@ -85,9 +86,9 @@ impl TypedCommand {
 
     fn without_plan(&self) -> Summary {
         let judgement = &self.judgement;
-let assessment = &self.assessment;
+        let assessment = &self.assessment;
         let effect = assessment.effect();
-let volumes = assessment.data();
+        let volumes = assessment.data();
         let is_mild = judgement.verdict != Verdict::Destructive;
         let (route, tier) = match assessment.push() {
             Some(syncs) if is_mild && syncs.deletes_nothing() => (Route::Push, judgement.tier),
@@ -98,7 +99,10 @@ let volumes = assessment.data();
             None => (Route::Command, judgement.tier),
         };
         let parts = || assessment.parts().iter();
-        let predicted = effect.predictions().iter().map(|predicted| predicted.result.tier());
+        let predicted = effect
+            .predictions()
+            .iter()
+            .map(|predicted| predicted.result.tier());
         let of_data = volumes.needs_override().then_some(Tier::Destroy);
         let tier = parts()
             .map(|part| part.tier)
@@ -166,8 +170,10 @@ let volumes = assessment.data();
 
 /// The verb or flag that makes a command destructive; empty for any other.
 fn destructive_word(judgement: &Judgement) -> String {
-    if judgement.verdict != Verdict::Destructive { return String::new(); }
-let word = judgement.matched.rsplit(' ').next();
+    if judgement.verdict != Verdict::Destructive {
+        return String::new();
+    }
+    let word = judgement.matched.rsplit(' ').next();
     word.unwrap_or_default().to_owned()
 }
 

@@ -40,7 +40,10 @@ fn call_of(words: &[Word]) -> Option<Call<'_>> {
 }
 
 fn change_by(call: &Call<'_>) -> Option<KubeconfigChange> {
-    if call.shows_help() || call.has_named(&["--kubeconfig"]) || matches!(call.tier(), (Tier::Observe, _)) {
+    if call.shows_help()
+        || call.has_named(&["--kubeconfig"])
+        || matches!(call.tier(), (Tier::Observe, _))
+    {
         return None;
     }
     Some(match call.words[..] {

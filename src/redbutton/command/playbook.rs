@@ -22,11 +22,15 @@ impl PlaybookCommand {
     /// Returns the judgement on it. A check counts as a change too: tasks and lookups can run in it.
     pub(crate) fn judgement(&self) -> Judgement {
         let run = &self.run;
-let host = &self.run.entry.host;
+        let host = &self.run.entry.host;
         let mut words = vec![ANSIBLE_PLAYBOOK.to_owned()];
         words.extend(self.is_check.then(|| "--check".to_owned()));
         words.extend(["--diff".to_owned(), format!("--limit={host}")]);
-        words.extend(run.inventories.iter().map(|inventory| format!("--inventory={inventory}")));
+        words.extend(
+            run.inventories
+                .iter()
+                .map(|inventory| format!("--inventory={inventory}")),
+        );
         let variable = run.host_variable.iter();
         words.extend(variable.map(|name| format!("--extra-vars={name}={host}")));
         words.push(run.playbook.clone());
@@ -63,7 +67,7 @@ let host = &self.run.entry.host;
 
     fn impact(&self) -> Vec<ImpactLine> {
         let run = &self.run;
-let entry = &self.run.entry;
+        let entry = &self.run.entry;
         let mut lines = Vec::new();
         if !run.delegated_tasks.is_empty() {
             let text = format!(

@@ -141,9 +141,9 @@ impl PortForward {
 
     fn from_call(program: &str, call: &Call<'_>) -> Result<Self, PortForwardError> {
         let mut options = Vec::<String>::new();
-let mut addresses = Vec::new();
+        let mut addresses = Vec::new();
         let mut namespace = None;
-let mut context = None;
+        let mut context = None;
         for flag in &call.flags {
             match flag.name() {
                 "--address" => {
@@ -157,7 +157,9 @@ let mut context = None;
                 other => namespace = other.strip_prefix("-n").or(namespace),
             }
             options.push(flag.text.into());
-if flag.takes_value { options.extend(flag.next.map(String::from)); }
+            if flag.takes_value {
+                options.extend(flag.next.map(String::from));
+            }
         }
         addresses.compact_sort();
         addresses.dedup();
@@ -185,7 +187,10 @@ if flag.takes_value { options.extend(flag.next.map(String::from)); }
 
     /// Sets the namespace, unless the command names a namespace or a context.
     pub(crate) fn or_in_namespace(mut self, namespace: Option<&str>) -> Self {
-        if self.namespace.is_none() && self.context.is_none() && let Some(namespace) = namespace {
+        if self.namespace.is_none()
+            && self.context.is_none()
+            && let Some(namespace) = namespace
+        {
             self.options.push(format!("--namespace={namespace}"));
             self.namespace = Some(namespace.into());
         }

@@ -71,7 +71,11 @@ fn breach(rule: &CommandRule, command: &ChangingCommand) -> Option<bool> {
             .filter(|word| !word.starts_with('-'))
             .collect(),
     };
-    let listed = || rule.commands.iter().map(|command| command.split_whitespace());
+    let listed = || {
+        rule.commands
+            .iter()
+            .map(|command| command.split_whitespace())
+    };
     if listed().any(|mut words| {
         words.next() == Some(program) && operands.starts_with(&Vec::from_iter(words))
     }) {
@@ -112,7 +116,9 @@ fn destination(program: &str, arguments: &[Word], operands: &[&str]) -> Option<S
             let rest = after_flags(&catalog().remote_exec.ssh, arguments);
             let host = without_scheme(&rest.first()?.text)?;
             let mut options = texts(&arguments[..arguments.len() - rest.len()]);
-            let user = options.find(|option| *option == "-l").and_then(|_| options.next());
+            let user = options
+                .find(|option| *option == "-l")
+                .and_then(|_| options.next());
             Some(user.map_or_else(|| host.to_owned(), |user| format!("{user}@{host}")))
         }
         "scp" | "rsync" => {

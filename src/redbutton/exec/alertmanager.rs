@@ -80,7 +80,7 @@ impl SilenceWriter {
         )?;
         if let Some(existing) = existing {
             let id = fit(&existing.id, MAX_MESSAGE);
-let ends = existing.ends_at;
+            let ends = existing.ends_at;
             return Err(CheckError::Exists { id, ends });
         }
         let is_new = |alert: &&Alert| {

@@ -88,7 +88,7 @@ impl Executor {
         let find = self.find_keeper.as_ref().ok_or(NotKept::Off)?;
         let keeper = find(context).await.ok_or(NotKept::Off)?;
         let id = &new_id(Time::now());
-let who = &self.user;
+        let who = &self.user;
         let occasion = Occasion { id, who, context };
         Ok(keeper
             .keep(&[], &self.journal, &occasion)
@@ -129,7 +129,7 @@ let who = &self.user;
         authorization: &Authorization,
     ) -> Result<Running, NotStarted> {
         let summary = authorization.summary();
-let at = authorization.at();
+        let at = authorization.at();
         let mut intent = authorization.intent(&self.user, &new_id(at), at);
         let notice = self.keep_volumes(summary, &intent).await?;
         intent
@@ -170,7 +170,7 @@ let at = authorization.at();
 fn new_id(at: Time) -> String {
     // the screen's clock ticks once a second, so two changes can have the same time
     let at = at.as_nanosecond();
-let process = std::process::id();
+    let process = std::process::id();
     format!("{at}-{process}-{:08x}", fastrand::u32(..))
 }
 
@@ -200,7 +200,7 @@ impl Running {
         let result = outcome.describe();
         if matches!(outcome, Outcome::Failed(_) | Outcome::Unknown(_)) {
             let id = &self.intent.id;
-let targets = &self.intent.objects;
+            let targets = &self.intent.objects;
             tracing::warn!(parent: &self.span, id, ?targets, outcome = ?redacted(&result), "change did not succeed");
         }
         match self.finish_with(&result, &outcome) {
@@ -221,7 +221,9 @@ let targets = &self.intent.objects;
         outcome: &Outcome,
     ) -> Result<(), NotRecorded> {
         self.end(result)?;
-        if let Some(entry) = self.entry.take() && let Outcome::Done(state) = outcome {
+        if let Some(entry) = self.entry.take()
+            && let Outcome::Done(state) = outcome
+        {
             entry.append(state)?;
         }
         Ok(())

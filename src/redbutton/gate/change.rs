@@ -159,7 +159,9 @@ impl<W> Change<W> {
             next.set(current);
             return Some(next);
         }
-        if let Work::Operation(shown) = &mut shown && let Work::Operation(current) = &current {
+        if let Work::Operation(shown) = &mut shown
+            && let Work::Operation(current) = &current
+        {
             shown.renew(current);
         }
         self.work.set(shown);

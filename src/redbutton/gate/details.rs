@@ -15,7 +15,11 @@ impl Summary {
             .partition(|statement| statement.level == Some(ImpactLevel::Git));
         let is_command_shown =
             self.is_typed || self.equivalent_command() == Some(self.commands.join("; "));
-let commands = if is_command_shown { [].iter() } else { self.commands.iter() };
+        let commands = if is_command_shown {
+            [].iter()
+        } else {
+            self.commands.iter()
+        };
         let has_checks = !self.checks.is_empty() && !matches!(self.dry_run, DryRun::Refused(_));
         let objects = match self.targets.as_slice() {
             [target] => identity(target),

@@ -72,7 +72,7 @@ fn typed_text(change: &Summary, is_batch: bool) -> (String, &'static str) {
         };
     };
     let name = &first.called;
-let targets = change.targets.len();
+    let targets = change.targets.len();
     let names = match others.len() {
         0 => name.clone(),
         more => format!("{name} and {more} more"),

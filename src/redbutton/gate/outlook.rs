@@ -137,7 +137,7 @@ impl ImpactLine {
 fn statements(impact: &[ImpactLine]) -> Vec<Statement> {
     let shown = || impact.iter().filter(|line| line.is_in_first_view());
     let mut statements = Vec::new();
-let mut lists = BTreeSet::new();
+    let mut lists = BTreeSet::new();
     for line in shown() {
         let view = &line.first_view;
         let mut text = view.brief.as_ref().unwrap_or(&line.text).clone();
@@ -180,7 +180,11 @@ impl Summary {
         let refusal = (is_refused && !self.checks.is_empty())
             .then(|| Statement::new(ImpactLevel::Loss, &format!("it was {}", self.checks)));
         // a typed command is what is confirmed; any other is only the equivalent of the change
-let typed = if self.is_typed { self.commands.iter() } else { [].iter() };
+        let typed = if self.is_typed {
+            self.commands.iter()
+        } else {
+            [].iter()
+        };
         vec![
             Topic::Changed.with(self.changed()),
             // shown as a space, a line break would hide that a second command follows
@@ -208,7 +212,11 @@ let typed = if self.is_typed { self.commands.iter() } else { [].iter() };
     /// Says what is lost, unless the impact does. It says "nothing" only if every effect is known.
     fn loss(&self, impact: &[Statement]) -> Option<Statement> {
         use ImpactLevel::{Plain, Unknown};
-        let has = |level| impact.iter().any(|statement| statement.level == Some(level));
+        let has = |level| {
+            impact
+                .iter()
+                .any(|statement| statement.level == Some(level))
+        };
         let has_loss = has(ImpactLevel::Loss);
         let (level, text) = match self.stakes.loss {
             _ if self.volumes.needs_override() && !has_loss => (

@@ -39,7 +39,7 @@ pub(super) fn title(plan: &OperationPlan) -> String {
 
 fn name(target: &Target) -> String {
     let object = &target.object;
-let kind = kind(target);
+    let kind = kind(target);
     let name = &object.key.name;
     match Kind::parse(&object.kind) {
         _ if object.is_guest() => format!("{kind} {}", target.title),

@@ -82,7 +82,7 @@ pub(super) fn commit_written(patch: &Patch, message: &str) -> Result<Commit, Git
 pub(super) fn take_back(patch: &Patch, id: &str) -> Result<(), GitChangeError> {
     let checkout = Checkout::open(&patch.location.checkout)?;
     let root = checkout.root();
-let files = names(patch);
+    let files = names(patch);
     let dirty = checkout.dirty(&files)?;
     if !dirty.is_empty() {
         return Err(GitChangeError::Dirty(dirty));
@@ -157,7 +157,7 @@ fn last_commit(
     branch: String,
 ) -> Result<Commit, GitChangeError> {
     let root = checkout.root();
-let id = checkout.head()?;
+    let id = checkout.head()?;
     let list = [
         "diff-tree",
         "--no-commit-id",

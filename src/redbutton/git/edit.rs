@@ -66,7 +66,7 @@ impl AllowedEdit {
     {
         let (authorization, location) = self.0.into_parts();
         let root = &location.checkout;
-let file = &location.file;
+        let file = &location.file;
         let before = checkout::read(root, file)?;
         let mut outcome = EditOutcome::default();
         let change = async {

@@ -90,7 +90,7 @@ fn take_back(patch: &Patch, id: &str) -> Result<GitOutcome, GitChangeError> {
 async fn send(push: Push) -> Result<GitOutcome, GitChangeError> {
     push.recheck().await?;
     let id = short_revision(&push.head);
-let destination = push.destination();
+    let destination = push.destination();
     match push.send().await {
         Ok(()) => Ok(GitOutcome {
             outcome: Outcome::Done(format!("pushed {id} to {destination}")),

@@ -120,7 +120,7 @@ impl GitGate {
     /// of an interrupted change.
     fn describe(&self, step: &GitStep, fix: &PreparedFix) -> Summary {
         let change = step.change();
-let syncs = step.syncs();
+        let syncs = step.syncs();
         let caused = syncs.map_or(Tier::Observe, |syncs| syncs.tier);
         let own = self.rules.tier_of(change.name(), change.tier());
         let tier = own.max(caused);
@@ -149,7 +149,9 @@ let syncs = step.syncs();
             impact,
             volumes: syncs.map(DataEffect::of).unwrap_or_default(),
             stakes: change.stakes(),
-            differences: syncs.map(|syncs| syncs.differences.clone()).unwrap_or_default(),
+            differences: syncs
+                .map(|syncs| syncs.differences.clone())
+                .unwrap_or_default(),
             undo: syncs.and_then(OperationPlan::undo),
             checks: passed.join("; "),
             purpose: redacted(&fix.proposal.summary),

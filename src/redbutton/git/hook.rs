@@ -120,7 +120,7 @@ impl Hook {
 /// Git gives the refs on standard input, which a question needs for the terminal.
 fn script(program: &Path, options: &[String]) -> String {
     let program = shell_words(&[program.to_string_lossy()]);
-let options = shell_words(options);
+    let options = shell_words(options);
     format!(
         r#"#!/bin/sh
 {MARK}

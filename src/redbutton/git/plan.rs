@@ -137,7 +137,7 @@ fn plain(text: impl Into<String>) -> ImpactLine {
 
 fn local_impact(fix: &PreparedFix, verb: &str, limit: &str) -> Vec<ImpactLine> {
     let proposal = &fix.proposal;
-let root = fix.patch.location.checkout.display();
+    let root = fix.patch.location.checkout.display();
     let mut lines = vec![
         plain(format!("{}: {}", proposal.object.short(), proposal.summary))
             .with_brief(format!("the fix is \"{}\"", proposal.summary)),

@@ -69,6 +69,6 @@ impl PreparedFix {
 fn yaml_blocker(change: &FileChange) -> Option<String> {
     yaml::edit::documents(change.before.as_deref().unwrap_or_default()).ok()?;
     let file = &change.file;
-let err = yaml::edit::documents(&change.after).err()?;
+    let err = yaml::edit::documents(&change.after).err()?;
     Some(format!("the edited file is not valid YAML: {file}: {err}"))
 }

@@ -60,7 +60,7 @@ impl Push {
             });
         }
         let head = checkout.head()?;
-let name = format!("{remote}/{branch}");
+        let name = format!("{remote}/{branch}");
         if head == base {
             return Err(GitChangeError::NothingToPush(name));
         }
@@ -102,7 +102,7 @@ let name = format!("{remote}/{branch}");
         source: &str,
     ) -> Result<Self, GitChangeError> {
         let root = checkout.root();
-let url = without_credentials(url);
+        let url = without_credentials(url);
         let commit = format!("{source}^{{commit}}");
         let head = git::run(root, &["rev-parse", "--verify", &commit])?;
         let head = head.trim().to_owned();
@@ -137,7 +137,7 @@ let url = without_credentials(url);
     pub(super) fn arguments(&self) -> [String; 6] {
         let refspec = format!("{}:refs/heads/{}", self.head, self.branch.name);
         let tags = "--no-follow-tags";
-let submodules = "--recurse-submodules=no";
+        let submodules = "--recurse-submodules=no";
         ["push", tags, submodules, "--", &self.remote, &refspec].map(str::to_owned)
     }
 
@@ -208,7 +208,7 @@ async fn remote_branch(
     let args = ["ls-remote", "--symref", "--", remote, &reference];
     let listing = git::run_remote(root, &args, &[], LIST_TIMEOUT).await?;
     let mut branch = reference.strip_prefix("refs/heads/");
-let mut commit = None;
+    let mut commit = None;
     // The pattern also matches longer names that end in it.
     let entries = listing.lines().filter_map(|line| line.split_once('\t'));
     for (value, _) in entries.filter(|(_, name)| *name == reference) {

@@ -86,7 +86,7 @@ pub(super) async fn plan(
         Unknowns::MayDelete,
     );
     let mut lines = Vec::new();
-let mut facts = PushFacts::default();
+    let mut facts = PushFacts::default();
     for push in pushes {
         let Some(check) = &cluster.check else { break };
         let base = if push.base.is_empty() {

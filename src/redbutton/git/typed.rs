@@ -94,7 +94,7 @@ impl TypedPush {
         let report = git::run_remote(&self.directory, &arguments, &[], LIST_TIMEOUT).await;
         let report = report.ok()?;
         let mut url = None;
-let mut pushes = Vec::new();
+        let mut pushes = Vec::new();
         for line in report.lines() {
             url = line.strip_prefix("To ").or(url);
             let fields: Vec<&str> = line.split('\t').collect();

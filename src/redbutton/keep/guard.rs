@@ -99,7 +99,11 @@ pub(in crate::redbutton) async fn wait_until(
             Some(request) => format!("does not refuse {request}"),
             None => "is in force".into(),
         };
-        Ok(if accepted.is_none() == is_wanted {Progress::Done(state)} else {Progress::Running(state)})
+        Ok(if accepted.is_none() == is_wanted {
+            Progress::Done(state)
+        } else {
+            Progress::Running(state)
+        })
     };
     let waited = session.wait_for("the guard", LOAD_TIMEOUT, read).await;
     waited.map(drop)

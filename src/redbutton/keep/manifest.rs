@@ -59,10 +59,13 @@ pub(in crate::redbutton) fn forget(session: &Session<'_>, pv: &Target) -> io::Re
 
 /// Returns the PVs whose manifest differs from the saved one, or was never saved.
 pub(super) fn unsaved(mut pvs: Vec<Value>, saved: &[SavedVolume]) -> Vec<Value> {
-    let saved: BTreeMap<&str, &Value> = saved.iter().map(|volume| (&*volume.uid, &volume.manifest)).collect();
+    let saved: BTreeMap<&str, &Value> = saved
+        .iter()
+        .map(|volume| (&*volume.uid, &volume.manifest))
+        .collect();
     pvs.retain(|pv| {
-    let (manifest, ..) = parse(&lines_of(pv));
-    saved.get(metadata(pv, "uid")) != Some(&&manifest)
+        let (manifest, ..) = parse(&lines_of(pv));
+        saved.get(metadata(pv, "uid")) != Some(&&manifest)
     });
     pvs
 }
@@ -71,7 +74,10 @@ pub(super) fn unsaved(mut pvs: Vec<Value>, saved: &[SavedVolume]) -> Vec<Value> 
 pub(crate) fn saved_volumes(records: &[Record], context: &str, server: &str) -> Vec<SavedVolume> {
     let mut newest: BTreeMap<String, &Record> = BTreeMap::new();
     for record in records {
-        let object = record.objects.first().and_then(|object| object.split(' ').next());
+        let object = record
+            .objects
+            .first()
+            .and_then(|object| object.split(' ').next());
         if let Some(object) = object.map(str::to_owned)
             && record.kind == EntryKind::Note
             && [SAVED, FORGOTTEN].contains(&&*record.reason)
@@ -174,7 +180,9 @@ fn insert(into: &mut Value, path: &str, value: Value) {
     const MAX_ITEMS: usize = 10_000;
     let (step, rest) = path.split_once('/').unzip();
     let step = step.unwrap_or(path);
-    let index = step.strip_prefix('[').and_then(|rest| rest.strip_suffix(']'));
+    let index = step
+        .strip_prefix('[')
+        .and_then(|rest| rest.strip_suffix(']'));
     let index = index.and_then(|digits| digits.parse::<usize>().ok());
     if into.is_null() {
         *into = if index.is_some() {

@@ -236,7 +236,11 @@ impl Backlog {
         let to_keep = bound.to_keep.iter().map(|(pv, _)| *pv);
         let to_keep = names(to_keep.chain(refused.iter().map(|(pv, ..)| *pv)));
         let to_note = names(bound.to_note(&cluster));
-let to_mark = if rules.is_guarded { names(bound.to_mark()) } else { Default::default() };
+        let to_mark = if rules.is_guarded {
+            names(bound.to_mark())
+        } else {
+            Default::default()
+        };
         let mut backlog = Self {
             left_alone: left_alone
                 .iter()
@@ -256,7 +260,8 @@ let to_mark = if rules.is_guarded { names(bound.to_mark()) } else { Default::def
                 _ => {}
             }
         }
-        if !backlog.to_save.is_empty() && let Some((journal, context)) = session.journal()
+        if !backlog.to_save.is_empty()
+            && let Some((journal, context)) = session.journal()
         {
             let saved = saved_volumes(&journal.entries()?, context, session.server());
             backlog.to_save = manifest::unsaved(backlog.to_save, &saved);

@@ -47,7 +47,7 @@ pub(super) async fn read(session: &Session<'_>, pv: &Value) -> Option<Value> {
     let path = format!("{namespace}/persistentvolumeclaims/{name}");
     let (pvc, namespace) = tokio::join!(session.get(&path), session.get(&namespace));
     let pvc = pvc.ok()??;
-let namespace = namespace.ok().flatten().unwrap_or_default();
+    let namespace = namespace.ok().flatten().unwrap_or_default();
     let meta = &pvc["metadata"];
     let record = json!({
         "labels": filtered(&meta["labels"], |name| !PRUNING_LABELS.contains(&name)),

@@ -54,7 +54,11 @@ pub(in crate::redbutton) fn merge(impacts: &[ObjectImpact]) -> Vec<ImpactLine> {
                 ImpactLine::new(first.weight, merged_text(first, &members, impacts.len()));
 
             merged.first_view = merged_first_view(first, &members, impacts.len());
-            merged.drift = if impacts.len() == 1 { first.drift.clone() } else { None };
+            merged.drift = if impacts.len() == 1 {
+                first.drift.clone()
+            } else {
+                None
+            };
             merged.git_way = first.git_way.clone();
             if let Some(way) = &mut merged.git_way {
                 let ways = members.iter().flat_map(|(_, fact)| &fact.git_way);

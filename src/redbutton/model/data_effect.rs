@@ -256,7 +256,8 @@ mod tests {
 
     #[test]
     fn a_pvc_that_was_not_shown_fails_the_second_plan() {
-        let [shown, current] = [&["a"][..], &["a", "b"]].map(|names| DataEffect::of(&deleting(names)));
+        let [shown, current] =
+            [&["a"][..], &["a", "b"]].map(|names| DataEffect::of(&deleting(names)));
         assert!(shown.growth(&shown).is_empty() && current.growth(&shown).is_empty());
         assert_eq!(
             shown.growth(&current),

@@ -52,8 +52,8 @@ impl FieldDrift {
     pub(in crate::redbutton) fn line(self, in_git: &InGit) -> ImpactLine {
         use ImpactLevel::{Caution, Plain};
         let app = &self.app;
-let field = self.field;
-let when = self.when;
+        let field = self.field;
+        let when = self.when;
         let is = |value: &str| *in_git == InGit::Set(value.into());
         let (level, reaction) = match in_git {
             // the run strategy of a VM

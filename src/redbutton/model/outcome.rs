@@ -219,7 +219,7 @@ pub(in crate::redbutton) fn combined_outcome(
         .max()
         .map_or(Outcome::Done as fn(_) -> _, outcome);
     let mut succeeded = Vec::new();
-let mut failed = Vec::new();
+    let mut failed = Vec::new();
     for (target, result) in targets.iter().zip(results) {
         match result {
             WaitResult::Reached(message) | WaitResult::Blocked(message) => succeeded.push(message),
@@ -231,7 +231,7 @@ let mut failed = Vec::new();
         }
     }
     let succeeded = succeeded.join("; ");
-let failed = failed.join("; ");
+    let failed = failed.join("; ");
     worst(match (failed.is_empty(), succeeded.is_empty()) {
         (true, _) => succeeded,
         (false, true) => failed,

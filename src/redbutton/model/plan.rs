@@ -263,10 +263,15 @@ impl OperationPlan {
             && !(self.tier >= Tier::Destroy
                 && self.has_loss()
                 && worst.is_some_and(Prediction::expects_new_pod));
-let predicted = match worst { Some(worst) if is_complete => worst.undo(self.targets.len() == 1), _ => None, };
-if let Some(undo) = predicted.or(self.joint_undo) { return Some(undo.into()); }
-let is_for_all = self.targets.len() == 1 || self.operation.is_guided();
-if is_for_all { self.undo.clone() } else { None }
+        let predicted = match worst {
+            Some(worst) if is_complete => worst.undo(self.targets.len() == 1),
+            _ => None,
+        };
+        if let Some(undo) = predicted.or(self.joint_undo) {
+            return Some(undo.into());
+        }
+        let is_for_all = self.targets.len() == 1 || self.operation.is_guided();
+        if is_for_all { self.undo.clone() } else { None }
     }
 
     /// Records a PVC that it deletes, or may delete.

@@ -175,7 +175,9 @@ mod tests {
             VmOperation::COUNT,
             GuestOperation::COUNT,
         ];
-        let listed = Operation::ALL.iter().filter(|operation| !operation.is_guided());
+        let listed = Operation::ALL
+            .iter()
+            .filter(|operation| !operation.is_guided());
         let listed = listed.chain(&[Operation::Guest(GuestOperation::Destroy)]);
         assert_eq!(listed.count(), families.iter().sum::<usize>());
     }

@@ -79,11 +79,8 @@ impl GuidedRequest {
                 .offers_by(&self.ways, &inputs, &self.objects, &current.rules);
         let plan = plans.into_iter().find(|plan| plan.way == shown.way);
         let is_gone = |object: &&Object| current.inventory.object(&object.reference()).is_none();
-        if plan.is_none() && let Some(gone) = shown
-            .premises
-            .objects
-            .iter()
-            .find(is_gone)
+        if plan.is_none()
+            && let Some(gone) = shown.premises.objects.iter().find(is_gone)
         {
             return Err(NotPlanned::Gone(gone.reference().short()));
         }

@@ -73,7 +73,8 @@ pub(super) async fn bound_pv(
 /// The reason of a condition that has this status. Snapshots and restores put their messages there.
 pub(super) fn reason<'v>(object: &'v Value, kind: &str, status: &str) -> Option<&'v str> {
     let mut conditions = object["status"]["conditions"].as_array()?.iter();
-    let found = conditions.find(|condition| condition["type"] == kind && condition["status"] == status)?;
+    let found =
+        conditions.find(|condition| condition["type"] == kind && condition["status"] == status)?;
     Some(found["reason"].as_str().unwrap_or("it gives no reason"))
 }
 

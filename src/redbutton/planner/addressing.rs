@@ -31,7 +31,7 @@ pub(super) fn add_resources(
         let is_built_in = known.is_some_and(|kind| kind.resource().builtin);
         if !is_built_in {
             let kind = resource.kind.plural_group();
-let key = &object.key;
+            let key = &object.key;
             let qualified = ObjectRef::new(&kind, namespace_there(key), &key.name);
             if let Some(command) = plan.operation.command(&qualified, on_openshift) {
                 plan.commands[nth] = command;

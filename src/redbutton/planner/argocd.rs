@@ -9,7 +9,7 @@ use crate::{
 /// the controller's.
 pub(in crate::redbutton) fn qualified_name(app: &App) -> String {
     let namespace = app.namespace_there();
-let name = &app.meta.key.name;
+    let name = &app.meta.key.name;
     if app.home.is_empty() || *app.home == *namespace {
         name.to_string()
     } else {

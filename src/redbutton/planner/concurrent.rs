@@ -21,7 +21,7 @@ impl OperationPlan {
                 continue;
             };
             let name = &target.title;
-let command = &other.command;
+            let command = &other.command;
             let since = other.moment();
             let text = if self.operation == Operation::Node(NodeOperation::Uncordon)
                 && is_drain(command)

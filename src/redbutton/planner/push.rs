@@ -350,7 +350,7 @@ impl<'a> PushPlanner<'a> {
 
     fn add_sync(&mut self, mut app: App, prune: bool, preview: Preview) {
         let name = app.meta.key.name.clone();
-let reference = app.reference();
+        let reference = app.reference();
         // the preview has the manifests, which otherwise only the API provides
         app.via = AppVia::Api;
         let operation = Operation::App(AppOperation::Sync(SyncOptions {
@@ -359,7 +359,7 @@ let reference = app.reference();
         }));
         let apps = [Object::App(Arc::new(app))];
         let inventory = self.inventory;
-let profile = self.profile;
+        let profile = self.profile;
         let planned = build(
             inventory,
             profile,
@@ -563,7 +563,7 @@ impl OperationPlan {
 /// Returns the resource that a manifest of the Application defines.
 fn resource_of(app: &App, manifest: &Value) -> AppResource {
     let meta = &manifest["metadata"];
-let version = text(&manifest["apiVersion"]);
+    let version = text(&manifest["apiVersion"]);
     let kind = text(&manifest["kind"]);
     let namespace = match text(&meta["namespace"]) {
         _ if Kind::parse(kind).is_some_and(|kind| !kind.resource().namespaced) => "",
@@ -742,7 +742,10 @@ fn pushed_changes(
         let new = &manifest["spec"];
         let differs = |field: &str| old[field] != new[field];
         let mut add = |change| all.push((live.reference(), change));
-        let mut listed = app.resources.iter().filter(|listed| is_same(listed, &resource));
+        let mut listed = app
+            .resources
+            .iter()
+            .filter(|listed| is_same(listed, &resource));
         let mut may_stop = !listed.any(|listed| listed.sync == SyncStatus::Synced);
         match &live {
             Object::Claim(pvc) => {

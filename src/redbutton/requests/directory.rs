@@ -89,7 +89,7 @@ impl SocketDirectory {
         let entries = fs::read_dir(&self.path).map_err(failed(&self.path))?;
         let sockets = entries.flatten().filter_map(|entry| {
             let name = PathBuf::from(entry.file_name());
-let metadata = entry.metadata().ok()?;
+            let metadata = entry.metadata().ok()?;
             let is_socket = metadata.file_type().is_socket() && name.extension()? == EXTENSION;
             is_socket.then(|| (Reverse(metadata.modified().ok()), name))
         });

@@ -146,7 +146,7 @@ impl Resolver<'_> {
     /// Returns the objects of one kind that have the subject's name, in its namespace if it has one.
     fn candidates(&self, kind: &str, subject: &Subject) -> Vec<ObjectRef> {
         let inventory = self.inventory;
-let typed = subject.namespace.as_deref();
+        let typed = subject.namespace.as_deref();
         let known = |namespace: &str| {
             let object = ObjectRef::new(kind, namespace, &subject.name);
             let is_known = inventory.object(&object).is_some() || inventory.has_of_proxmox(&object);
@@ -172,7 +172,13 @@ impl ActionName {
             return Err(ResolveError::Value("no value for this action"));
         }
         let is_machine = object.is_guest() || &*object.kind == "VirtualMachine";
-        let on_machine = |on_vm, on_guest| if object.is_guest() {Operation::Guest(on_guest)} else {Operation::Vm(on_vm)};
+        let on_machine = |on_vm, on_guest| {
+            if object.is_guest() {
+                Operation::Guest(on_guest)
+            } else {
+                Operation::Vm(on_vm)
+            }
+        };
         Ok(Some(match self {
             Self::Delete if object.is_guest() => Operation::Guest(GuestOperation::Destroy),
             Self::Delete => return Ok(None),
@@ -222,7 +228,8 @@ impl ResolvedChange {
             Self::Deletion(object) => format!("delete {}", object.short()),
             Self::Operation(action, object) => {
                 let guest = inventory.guest(object);
-                let words = guest.map_or_else(|| action.label(), |guest| action.label_for(guest, now));
+                let words =
+                    guest.map_or_else(|| action.label(), |guest| action.label_for(guest, now));
                 format!("{}: {words}", object.short())
             }
             Self::Command(judgement) => format!("$ {}", judgement.line),

@@ -91,10 +91,10 @@ async fn execute(cleared: &ClearedCommand, ctx: &Ctx) -> io::Result<Output> {
     let mut process = Process::spawn(&mut command)?;
     let child = &mut process.child;
     let input = child.stdin.take();
-let out = child.stdout.take();
-let err = child.stderr.take();
+    let out = child.stdout.take();
+    let err = child.stderr.take();
     let mut stdout = Vec::new();
-let mut stderr = Vec::new();
+    let mut stderr = Vec::new();
     let send = async {
         if let Some(mut input) = input {
             // A tool that fails reads nothing, and its output says why.

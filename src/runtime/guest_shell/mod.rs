@@ -92,7 +92,7 @@ fn direct(config: &SshConfig, guest: &Guest) -> Result<Vec<String>, GuestShellEr
 fn through_host(config: &SshConfig, guest: &Guest, destination: &str) -> Vec<String> {
     let (user, host) = SshConfig::split(destination);
     let user = user.unwrap_or(&config.host_user);
-let id = guest.id.to_string();
+    let id = guest.id.to_string();
     let enter = ["sudo", "pct", "enter", id.as_str()];
     ssh(
         config,
@@ -125,7 +125,9 @@ fn best_address<'a>(reported: impl Iterator<Item = &'a str>) -> Option<String> {
             || address.is_multicast())
     };
     let parsed = reported.filter_map(|text| text.parse::<IpAddr>().ok());
-    let usable = parsed.map(|address| address.to_canonical()).filter(is_remote);
+    let usable = parsed
+        .map(|address| address.to_canonical())
+        .filter(is_remote);
     let best = usable.min_by_key(IpAddr::is_ipv6);
     best.map(|address| address.to_string())
 }

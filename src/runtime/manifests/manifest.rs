@@ -62,7 +62,7 @@ impl Manifest {
 
     pub(super) fn reference(&self) -> ObjectRef {
         let namespace = self.text("/metadata/namespace");
-let name = self.text("/metadata/name");
+        let name = self.text("/metadata/name");
         ObjectRef::new(self.text("/kind"), namespace, name)
     }
 

@@ -206,7 +206,11 @@ impl Manifests {
             } else {
                 String::new()
             };
-            let defect = if text.contains("{{") { None } else { mistyped_in(file, &without_schemas(&written).unwrap_or(written)) };
+            let defect = if text.contains("{{") {
+                None
+            } else {
+                mistyped_in(file, &without_schemas(&written).unwrap_or(written))
+            };
             self.defects.extend(defect.clone());
             if !text.contains("apiVersion") {
                 continue;
@@ -219,7 +223,11 @@ impl Manifests {
                 Err(_) if defect.is_some() => {}
                 Err(err) => self.skipped.push(Skipped {
                     file: file.clone(),
-                    why: if text.contains("{{") {"a template, which is not rendered".into()} else {err.to_string()},
+                    why: if text.contains("{{") {
+                        "a template, which is not rendered".into()
+                    } else {
+                        err.to_string()
+                    },
                 }),
             }
         }
@@ -334,16 +342,14 @@ impl Manifests {
                 .map(|source| &source["path"]);
             let namespace = app.text("/spec/destination/namespace");
             if !namespace.is_empty() {
-for path in paths
-                .filter_map(Value::as_str)
-            {
-                let path = Path::new(path);
-                destinations.push((
-                    path.strip_prefix(".").unwrap_or(path).to_owned(),
-                    namespace.to_owned(),
-                ));
+                for path in paths.filter_map(Value::as_str) {
+                    let path = Path::new(path);
+                    destinations.push((
+                        path.strip_prefix(".").unwrap_or(path).to_owned(),
+                        namespace.to_owned(),
+                    ));
+                }
             }
-}
         }
         for manifest in &mut self.all {
             let above = destinations

@@ -104,9 +104,7 @@ pub(crate) fn add_type(object: &ObjectRef, manifest: &mut Value) {
         return;
     };
     let (kind, _) = kind_and_group(object);
-    fields
-        .entry("kind")
-        .or_insert(kind.into());
+    fields.entry("kind").or_insert(kind.into());
     if let Some(kind) = Kind::parse(&object.kind) {
         fields
             .entry("apiVersion")
@@ -122,25 +120,26 @@ pub(crate) async fn readable(
     objects: Vec<ObjectRef>,
 ) -> BTreeMap<ObjectRef, Value> {
     const CONCURRENT_READS: usize = 8;
-    let mut manifests: BTreeMap<ObjectRef, Value> =
-        match ctx.globals.dump.clone() {
-            Some(path) if !objects.is_empty() => spawn_blocking(move || from_dump(&path, &objects).unwrap_or_default())
+    let mut manifests: BTreeMap<ObjectRef, Value> = match ctx.globals.dump.clone() {
+        Some(path) if !objects.is_empty() => {
+            spawn_blocking(move || from_dump(&path, &objects).unwrap_or_default())
                 .await
-                .unwrap_or_default(),
-            _ => {
-                let reads = stream::iter(objects).map(|object: ObjectRef| async move {
-                    let manifest = read_live(ctx, reader, inventory, &object).await.ok()??;
-                    Some((object, manifest))
-                });
-                reads
-                    .buffer_unordered(CONCURRENT_READS)
-                    .collect::<Vec<_>>()
-                    .await
-                    .into_iter()
-                    .flatten()
-                    .collect()
-            }
-        };
+                .unwrap_or_default()
+        }
+        _ => {
+            let reads = stream::iter(objects).map(|object: ObjectRef| async move {
+                let manifest = read_live(ctx, reader, inventory, &object).await.ok()??;
+                Some((object, manifest))
+            });
+            reads
+                .buffer_unordered(CONCURRENT_READS)
+                .collect::<Vec<_>>()
+                .await
+                .into_iter()
+                .flatten()
+                .collect()
+        }
+    };
     for (object, manifest) in &mut manifests {
         add_type(object, manifest);
     }

@@ -6,7 +6,8 @@ use super::{forecasts::Forecasts, table::Grid};
 use crate::{
     domain::{Profile, Quantity, Text},
     insight::capacity::{
-        Answer, CapacityOverview, Forecast, Level, NOT_MODELLED, PodCount, Share, Verdict, WorkloadRequest,
+        Answer, CapacityOverview, Forecast, Level, NOT_MODELLED, PodCount, Share, Verdict,
+        WorkloadRequest,
     },
     text::{bytes, clean},
 };
@@ -35,7 +36,7 @@ fn size(amount: Quantity) -> String {
 /// Formats CPU, such as `11.8/23.5 50%`.
 fn cores(share: &Share) -> String {
     let requested = share.requested.as_f64();
-let allocatable = share.allocatable.as_f64();
+    let allocatable = share.allocatable.as_f64();
     format!(
         "{requested:.1}/{allocatable:.1} {:>3}",
         compact_percent(share.requested_share())
@@ -45,7 +46,7 @@ let allocatable = share.allocatable.as_f64();
 /// Formats memory, such as `87/125 Gi 69%`.
 fn memory(share: &Share) -> String {
     let requested = size(share.requested);
-let allocatable = size(share.allocatable);
+    let allocatable = size(share.allocatable);
     // one unit is enough for both
     let unit = allocatable.rsplit(' ').next().unwrap_or_default();
     let requested = requested
@@ -120,7 +121,13 @@ pub(crate) fn node_grid(overview: &CapacityOverview) -> Grid {
             Level::Critical
         };
         let shares = [&node.cpu, &node.memory];
-        grid.row(node_row(level, &node.label, link, shares, node.pods.to_string()));
+        grid.row(node_row(
+            level,
+            &node.label,
+            link,
+            shares,
+            node.pods.to_string(),
+        ));
     }
     let shares = [&cluster.cpu, &cluster.memory];
     grid.row(node_row(
@@ -329,7 +336,7 @@ pub(crate) fn answer(
         };
     for placement in &answer.landings {
         let before = &placement.before;
-let after = &placement.after;
+        let after = &placement.after;
         let shares = [[&before.cpu, &before.memory], [&after.cpu, &after.memory]];
         row(
             after.level.min(Level::Warning),
@@ -340,7 +347,7 @@ let after = &placement.after;
         );
     }
     let before = &answer.before;
-let after = &answer.after;
+    let after = &answer.after;
     let shares = [[&before.cpu, &before.memory], [&after.cpu, &after.memory]];
     let placed = answer
         .landings
@@ -359,7 +366,7 @@ pub(crate) fn loss(
     markdown: bool,
 ) -> String {
     let loss = &forecast.loss;
-let name = safe(name, markdown);
+    let name = safe(name, markdown);
     let total = loss.moves.len() + loss.stranded.len();
     let mut out = match forecast.verdict() {
         Verdict::Fits => {

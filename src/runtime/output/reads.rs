@@ -85,7 +85,9 @@ pub(crate) fn unanswered_json(inventory: &Inventory) -> Vec<Value> {
 /// Adds the field `not_read` to a command's JSON, if a source has not answered.
 pub(crate) fn with_unanswered(mut output: Value, inventory: &Inventory) -> Value {
     let entries = unanswered_json(inventory);
-    if !entries.is_empty() && let Some(fields) = output.as_object_mut() {
+    if !entries.is_empty()
+        && let Some(fields) = output.as_object_mut()
+    {
         fields.insert("not_read".into(), entries.into());
     }
     output

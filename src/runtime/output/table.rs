@@ -76,7 +76,11 @@ impl Grid {
                 }
                 let gap = if out.is_empty() { 0 } else { GAP };
                 let space = " ".repeat(width.saturating_sub(cell.width()));
-                let _ = if head.right {write!(out, "{:gap$}{space}{cell}", "")} else {write!(out, "{:gap$}{cell}{space}", "")};
+                let _ = if head.right {
+                    write!(out, "{:gap$}{space}{cell}", "")
+                } else {
+                    write!(out, "{:gap$}{cell}{space}", "")
+                };
             }
             format!("{}\n", out.trim_end())
         };
@@ -95,7 +99,13 @@ impl Grid {
             .iter()
             .map(|head| markdown::text(&head.name.to_lowercase()));
         let mut out = line(names.collect());
-        let rules = self.head.iter().map(|head| if head.right {"---:".to_owned()} else {"---".to_owned()});
+        let rules = self.head.iter().map(|head| {
+            if head.right {
+                "---:".to_owned()
+            } else {
+                "---".to_owned()
+            }
+        });
         out.push_str(&line(rules.collect()));
         for row in &self.rows {
             out.push_str(&line(row.iter().map(|cell| markdown::text(cell)).collect()));

@@ -122,7 +122,11 @@ pub(super) fn describe(awaited: &[Awaited], with_monitoring: bool) -> String {
         let parts = reads.iter().map(|read| read.part.as_str());
         let parts: Vec<&str> = parts.filter(|part| !part.is_empty()).collect();
         let source = reads.first().map_or("", |read| &read.source);
-        if parts.is_empty() {source.to_owned()} else {format!("{source} ({})", join_truncated(&parts, MAX_NAMES))}
+        if parts.is_empty() {
+            source.to_owned()
+        } else {
+            format!("{source} ({})", join_truncated(&parts, MAX_NAMES))
+        }
     };
     let sources = awaited.chunk_by(|a, b| a.source == b.source);
     let mut names: Vec<String> = sources.map(of_source).collect();
@@ -150,7 +154,7 @@ impl SourceActivity {
         let mut open = BTreeSet::new();
         for read in awaited.iter() {
             let name = (read.source.clone(), read.part.clone());
-let mark = read.mark;
+            let mark = read.mark;
             let before = self.marks.get(&name).copied();
             let range = before.map_or((mark, mark), |(low, high)| (low.min(mark), high.max(mark)));
             if before != Some(range) {
@@ -180,7 +184,7 @@ mod tests {
     #[test]
     fn a_list_is_awaited_while_it_grows_and_not_while_it_starts_over() {
         let mut progress = SourceActivity::default();
-let start = Instant::now();
+        let start = Instant::now();
         let limit = Duration::from_secs(10);
         for (second, mark, is_awaited) in [
             (0, 0, true),

@@ -35,7 +35,7 @@ pub(super) async fn receive(
 ) -> Inventory {
     let mut inventory = expecting(ctx, reader);
     let limits = Limits::of(ctx.request_timeout());
-let mut progress = SourceActivity::default();
+    let mut progress = SourceActivity::default();
     let monitoring = async {
         if !with_monitoring {
             return Vec::new();
@@ -47,7 +47,7 @@ let mut progress = SourceActivity::default();
     };
     let mut monitoring = pin!(monitoring.fuse());
     let mut batch = Vec::new();
-let mut is_open = true;
+    let mut is_open = true;
     loop {
         let mut awaited = awaited::list(&inventory, ctx, &limits);
         let deadline = progress.deadline(&mut awaited, Instant::now());
@@ -96,7 +96,7 @@ fn record_missing(inventory: &mut Inventory, ctx: &Ctx, kubelet_limit: Duration)
         for kind in Kind::ALL.iter().copied() {
             if *inventory.freshness(kind) == Freshness::Waiting {
                 let why = failure.reason.as_str().into();
-let retry = Some(now);
+                let retry = Some(now);
                 inventory.apply(Update::Freshness(
                     kind,
                     Freshness::Unreachable { why, retry },
@@ -112,7 +112,7 @@ let retry = Some(now);
             SourceState::Limited { at: now, why }
         } else {
             let why = "timed out".into();
-let retry = Some(now);
+            let retry = Some(now);
             inventory.mark_timeout(&why);
             SourceState::Unreachable { why, retry }
         };

@@ -336,8 +336,13 @@ impl Snapshot {
     pub(crate) fn unread_if_expected(&self, kinds: &[Kind]) -> Option<String> {
         let inventory = &self.inventory;
         if inventory.has_cluster()
-                && !inventory.has_descriptions()
-                && !inventory.has_only_messages() { self.unread(kinds) } else { None }
+            && !inventory.has_descriptions()
+            && !inventory.has_only_messages()
+        {
+            self.unread(kinds)
+        } else {
+            None
+        }
     }
 
     /// Whether the objects come from a cluster, from which more can be read.
@@ -362,7 +367,7 @@ impl Snapshot {
             .retain(|key| self.inventory.details().get(key).is_none());
         let what = batch.describe();
         let secrets = self.secrets.clone();
-let timeout = self.request_timeout;
+        let timeout = self.request_timeout;
         // On the thread of the connections, each chunk of a log is passed on without waking this one.
         let (task, fetching) =
             async move { fetcher::fetch(&reader, &secrets, batch, timeout).await }.remote_handle();

@@ -29,7 +29,13 @@ pub(super) fn pass(
         return set_kubeconfig(command, ctx, pinned);
     };
     // Other calls in the line were cleared for a namespace too.
-    let is_current = current(ctx).is_some_and(|current| if calls.contains(&None) {json!(current.kubeconfig) == json!(pinned.kubeconfig)} else {current.context == pinned.context});
+    let is_current = current(ctx).is_some_and(|current| {
+        if calls.contains(&None) {
+            json!(current.kubeconfig) == json!(pinned.kubeconfig)
+        } else {
+            current.context == pinned.context
+        }
+    });
     if !is_current {
         let flag = flag_for(change, ctx, &pinned.context)?;
         if needs_shell && (flag.is_some() || calls.len() > 1) {

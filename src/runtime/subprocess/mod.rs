@@ -89,7 +89,11 @@ pub(crate) fn cleared_command(cleared: &ClearedCommand, ctx: &Ctx) -> io::Result
 
 /// Returns the outcome of a command, given its result for the journal.
 pub(crate) fn outcome(succeeded: bool, result: &str) -> Outcome {
-    if succeeded {Outcome::Done("the command succeeded".into())} else {Outcome::Failed(result.into())}
+    if succeeded {
+        Outcome::Done("the command succeeded".into())
+    } else {
+        Outcome::Failed(result.into())
+    }
 }
 
 /// Returns the line that says why a command failed: the first that starts with "error", otherwise
@@ -127,7 +131,7 @@ impl Process {
     /// Waits for the command to exit.
     pub(crate) async fn wait(mut self) -> io::Result<ExitStatus> {
         let program = self.program;
-let pid = self.child.id();
+        let pid = self.child.id();
         let status = self.child.wait().await;
         match &status {
             Ok(status) => tracing::info!(program, pid, %status, "command ended"),
@@ -197,7 +201,7 @@ pub(crate) fn missing(line: &str) -> Option<String> {
 fn missing_manifest(words: &[String]) -> Option<String> {
     const READ: [&str; 5] = ["apply", "create", "delete", "diff", "replace"];
     let tool = words.first()?;
-let verb = words.get(1)?;
+    let verb = words.get(1)?;
     if !is_kubectl(tool) || !READ.contains(&&**verb) {
         return None;
     }
@@ -221,10 +225,10 @@ let verb = words.get(1)?;
 
 fn spawn_error_with(line: &str, err: &io::Error, is_available: &dyn Fn(&str) -> bool) -> String {
     let words = shlex::split(line).unwrap_or_default();
-let tool = match words.first() {
-Some(tool) if err.kind() == io::ErrorKind::NotFound && !tool.contains('/') => tool,
-_ => return format!("cannot be started: {err}"),
-};
+    let tool = match words.first() {
+        Some(tool) if err.kind() == io::ErrorKind::NotFound && !tool.contains('/') => tool,
+        _ => return format!("cannot be started: {err}"),
+    };
     let missing = format!("{tool} is not installed (not found in PATH)");
     let shares = words.get(1).is_some_and(|verb| SHARED.contains(&&**verb));
     if tool == "oc" && shares && is_available("kubectl") {

@@ -204,7 +204,7 @@ fn difference(item: Json<'_>) -> Option<Difference> {
     let lines = match kind {
         DifferenceKind::Changed => {
             let mut live = live?;
-let mut desired = desired?;
+            let mut desired = desired?;
             mask_versions(&mut live, &mut desired);
             compare(&manifest(live), &manifest(desired))
         }

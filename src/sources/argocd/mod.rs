@@ -250,7 +250,7 @@ impl ArgoWatcher {
         // The connections of the last session may be dead. The health check keeps one to itself, which
         // a change of the network silences together with the stream's.
         let checker = &client.reconnected()?;
-let client = &Arc::new(client.reconnected()?);
+        let client = &Arc::new(client.reconnected()?);
         let latency = self.handshake(client).await?;
         if self.stream == AppStreamState::Active {
             self.stream = AppStreamState::Waiting;

@@ -38,8 +38,8 @@ impl Program {
         let mut group = ProcessGroup(command.spawn().map_err(failed)?);
         let child = &mut group.0;
         let stdin = child.stdin.take();
-let stdout = child.stdout.take();
-let stderr = child.stderr.take();
+        let stdout = child.stdout.take();
+        let stderr = child.stderr.take();
         let write = async {
             if let Some(mut stdin) = stdin {
                 // A program that stops reading is judged by its exit status and its output.
@@ -49,7 +49,11 @@ let stderr = child.stderr.take();
         };
         let read = async {
             let (reply, _) = read_start(stdout).await.map_err(failed)?;
-            if reply.len() > MAX_BYTES {Err(ModelError::TooLarge)} else {Ok(reply)}
+            if reply.len() > MAX_BYTES {
+                Err(ModelError::TooLarge)
+            } else {
+                Ok(reply)
+            }
         };
         let read_errors = async {
             let (errors, rest) = read_start(stderr).await.map_err(failed)?;

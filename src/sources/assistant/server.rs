@@ -300,7 +300,7 @@ fn prompt_tokens(usage: &Value) -> usize {
 /// Describes the sizes that llama.cpp reports for a request that exceeds its context.
 fn token_counts(error: &Value) -> Option<String> {
     let needed = error["n_prompt_tokens"].as_u64()?;
-let context = error["n_ctx"].as_u64()?;
+    let context = error["n_ctx"].as_u64()?;
     Some(format!(
         "it has {needed} tokens, and the context holds {context}"
     ))

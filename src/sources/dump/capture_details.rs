@@ -41,7 +41,7 @@ struct Entry<T> {
 impl<T> Entry<T> {
     fn new(namespace: &Text, name: &Text, answer: Lookup<T>) -> Self {
         let namespace = namespace.clone();
-let name = name.clone();
+        let name = name.clone();
         Self {
             namespace,
             name,
@@ -160,7 +160,7 @@ fn with_known_hosts(inventory: &Inventory, data: &SecretData) -> SecretData {
     let is_known = |host: &str| {
         let mut labels = host.split('.');
         let name = labels.next().unwrap_or_default();
-let namespace = labels.next();
+        let namespace = labels.next();
         let is_named =
             |key: &Key| key.name == name && namespace.is_none_or(|label| key.namespace == label);
         let is_cluster_name = labels.next().is_none_or(|label| label == "svc");

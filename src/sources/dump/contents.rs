@@ -64,7 +64,13 @@ fn of_text(origin: &Origin, text: &str) -> Documents<'static> {
     let is_described = text
         .lines()
         .any(|line| parts::is_description(line.trim_start()));
-    let is_failure = |line: &&str| if is_described {line.starts_with("Error from server")} else {parts::is_error(line)};
+    let is_failure = |line: &&str| {
+        if is_described {
+            line.starts_with("Error from server")
+        } else {
+            parts::is_error(line)
+        }
+    };
     read.problems
         .extend(text.lines().find(is_failure).map(printed_error));
     let is_field = |line: &str| {

@@ -17,7 +17,7 @@ pub(super) fn put(inventory: &mut Inventory, object: Object) -> bool {
 /// Orders two copies by age, the older first. Returns `None` if they do not show it.
 fn compare(one: &Object, other: &Object) -> Option<Ordering> {
     let one = one.meta();
-let other = other.meta();
+    let other = other.meta();
     let is_recreated = one.uid != other.uid && !one.uid.is_empty() && !other.uid.is_empty();
     let created = one.created.time().zip(other.created.time());
     if let Some((own, others)) = created.filter(|(own, others)| own != others && is_recreated) {

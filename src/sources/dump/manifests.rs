@@ -53,7 +53,7 @@ pub(crate) fn texts(
 ) -> Result<Vec<Skipped>, DumpError> {
     each_text(path, &mut |origin, text| {
         let mut json = Vec::new();
-let mut problems = Vec::new();
+        let mut problems = Vec::new();
         if is_plain(origin, text) {
             visit(&origin.name, text);
             return problems;
@@ -70,7 +70,11 @@ let mut problems = Vec::new();
                 Err(_) => {}
             }
         }
-        if json.is_empty() && problems.is_empty() {visit(&origin.name, text)} else {visit(&origin.name, &json.join("\n---\n"))}
+        if json.is_empty() && problems.is_empty() {
+            visit(&origin.name, text)
+        } else {
+            visit(&origin.name, &json.join("\n---\n"))
+        }
         problems
     })
 }

@@ -71,8 +71,12 @@ impl Builder {
             // Ages count back from the present, unless the objects have a date.
             let now = *self.newest.get_or_insert_with(Time::now);
             let mut namespaces = self.inventory.namespaces_in_use().into_iter();
-let first = namespaces.next();
-let namespace = if namespaces.next().is_none() { first } else { None };
+            let first = namespaces.next();
+            let namespace = if namespaces.next().is_none() {
+                first
+            } else {
+                None
+            };
             for (nth, (file, event)) in pasted.iter().enumerate() {
                 let manifest = event.manifest(nth, now, namespace.as_deref());
                 match self.reader.json(&manifest.to_string()) {

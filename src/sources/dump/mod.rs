@@ -292,7 +292,11 @@ impl Builder {
         let now = self.newest.unwrap_or(Time::UNIX_EPOCH);
         std::mem::take(&mut self.others).finish(&mut self.inventory);
         for kind in Kind::ALL.iter().copied() {
-            let freshness = if self.kinds.contains(&kind) {Freshness::Live(now)} else {self.freshness_of_missing(kind)};
+            let freshness = if self.kinds.contains(&kind) {
+                Freshness::Live(now)
+            } else {
+                self.freshness_of_missing(kind)
+            };
             self.inventory.apply(Update::Freshness(kind, freshness));
         }
         let address: Text = path.display().to_string().into();
@@ -306,8 +310,11 @@ impl Builder {
             self.inventory.apply(Update::Source(id, status.clone()));
         }
         if let Some(alerts) = self.alerts {
-            self.inventory
-                .apply_monitoring(if alerts.silences_checked {MonitoringUpdate::Alertmanager(status.clone())} else {MonitoringUpdate::Prometheus(status.clone())});
+            self.inventory.apply_monitoring(if alerts.silences_checked {
+                MonitoringUpdate::Alertmanager(status.clone())
+            } else {
+                MonitoringUpdate::Prometheus(status.clone())
+            });
             self.inventory
                 .apply_monitoring(MonitoringUpdate::Alerts(alerts));
         }
@@ -439,7 +446,7 @@ mod tests {
     #[test]
     fn dump_time_includes_container_states_and_conditions() {
         let created = "2026-01-01T00:00:00Z";
-let later = "2026-01-02T00:00:00Z";
+        let later = "2026-01-02T00:00:00Z";
         for status in [
             json!({"conditions": [{"type": "Ready", "lastTransitionTime": later}]}),
             json!({"containerStatuses": [{"state": {"running": {"startedAt": later}}}]}),

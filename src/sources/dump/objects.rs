@@ -147,8 +147,8 @@ impl Reader {
         }
         let mut all = FileContents::default();
         let mut has_documents = false;
-let mut malformed = 0;
-let mut other_error = None;
+        let mut malformed = 0;
+        let mut other_error = None;
         for part in parts::split(text) {
             has_documents |= part.form != Form::Text;
             let Err(err) = self.part(origin, &part, &mut all) else {
@@ -158,7 +158,11 @@ let mut other_error = None;
                 0 => err.to_string(),
                 above => format!("in the document that starts at line {}: {err}", above + 1),
             };
-            if is_loss(origin, &part, &err) {all.skipped.push(reason)} else {other_error = other_error.or(Some(reason))}
+            if is_loss(origin, &part, &err) {
+                all.skipped.push(reason)
+            } else {
+                other_error = other_error.or(Some(reason))
+            }
             malformed += 1;
             if malformed == MAX_MALFORMED {
                 if contents::mentions_objects(text) {
@@ -175,7 +179,9 @@ let mut other_error = None;
             }
         }
         if all.is_empty() && all.skipped.is_empty() {
-if origin.promises_objects() { all.skipped.extend(other_error); }
+            if origin.promises_objects() {
+                all.skipped.extend(other_error);
+            }
             if !has_documents && origin.promises_data() {
                 all.skipped.extend(why_no_documents(text).map(String::from));
             }
@@ -244,7 +250,7 @@ if origin.promises_objects() { all.skipped.extend(other_error); }
         }
         let manifest = self.manifests.read(text)?;
         let foreign = manifest.foreign;
-let usage = manifest.usage;
+        let usage = manifest.usage;
         let mut read = FileContents::from(manifest);
         if foreign {
             match CaptureExtras::read(text)? {

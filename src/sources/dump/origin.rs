@@ -52,7 +52,11 @@ impl Origin {
     pub(super) fn entry(&self, path: &str) -> Self {
         let path = path.replace('\\', "/");
         let path = path.trim_start_matches("./");
-        Self::nested(if self.is_root {path.into()} else {format!("{}/{path}", self.name)})
+        Self::nested(if self.is_root {
+            path.into()
+        } else {
+            format!("{}/{path}", self.name)
+        })
     }
 
     /// Returns the path without the extension of a compressed file.

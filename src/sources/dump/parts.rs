@@ -37,7 +37,7 @@ pub(super) fn split(text: &str) -> impl Iterator<Item = Part<'_>> {
     let mut next = 0;
     let parts = std::iter::from_fn(move || {
         let offset = next;
-let rest = &text[next..];
+        let rest = &text[next..];
         let (_, line) = lines(rest).next()?;
         let (form, body, length) = match start(line, rest) {
             Some(Form::Log(key)) => log(key, rest),
@@ -247,7 +247,7 @@ fn yaml_length(rest: &str) -> usize {
 fn text_length(rest: &str) -> usize {
     // The annotations and messages in the output of `describe` may quote documents.
     let mut is_described = false;
-let mut follows_command = false;
+    let mut follows_command = false;
     // So may the data of a ConfigMap, which is printed without an indent.
     let mut is_data = false;
     for (at, line) in lines(rest) {

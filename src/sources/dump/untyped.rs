@@ -90,9 +90,9 @@ pub(super) fn typed(origin: &Origin, text: &str, problems: &mut Vec<String>) -> 
             let is_same = |item: &Cow<'_, str>| matches!(item, Cow::Borrowed(_));
             (typed.len() < items.len() || !typed.iter().all(is_same)).then(|| list(&typed))
         }
-("", None) if head.metadata.is_some() => with_kind(origin, text, problems),
-("", None) => match head.object {
-Some(object) => Some(list(&items_of(origin, &[object], problems))),
+        ("", None) if head.metadata.is_some() => with_kind(origin, text, problems),
+        ("", None) => match head.object {
+            Some(object) => Some(list(&items_of(origin, &[object], problems))),
             None => {
                 // `oc get` prints these keys before `kind`.
                 let mut early = ["\"items\":", "\"data\":"].iter();

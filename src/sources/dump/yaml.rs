@@ -27,8 +27,13 @@ pub(super) fn documents(text: &str) -> Result<Vec<String>, crate::yaml::Error> {
 
 /// Splits at `---` lines. Each document keeps its final newline.
 fn split_documents(text: &str) -> impl Iterator<Item = &str> {
-    text.split_inclusive("\n---\n")
-        .map(|document| if document.ends_with("\n---\n") {&document[..document.len() - "---\n".len()]} else {document})
+    text.split_inclusive("\n---\n").map(|document| {
+        if document.ends_with("\n---\n") {
+            &document[..document.len() - "---\n".len()]
+        } else {
+            document
+        }
+    })
 }
 
 fn convert_with_full_parser(text: &str) -> Result<Vec<String>, crate::yaml::Error> {
@@ -63,7 +68,11 @@ fn convert_subset(text: &str) -> Option<String> {
         json: String::with_capacity(text.len()),
     };
     cursor.advance();
-    if is_entry(cursor.line) {cursor.sequence(0)?} else {cursor.mapping(scalar::key(cursor.line)?, 0)?}
+    if is_entry(cursor.line) {
+        cursor.sequence(0)?
+    } else {
+        cursor.mapping(scalar::key(cursor.line)?, 0)?
+    }
     cursor.line.is_empty().then_some(cursor.json)
 }
 
@@ -101,7 +110,7 @@ impl<'a> Cursor<'a> {
     fn mapping(&mut self, first: scalar::Key<'a>, depth: usize) -> Option<()> {
         let column = self.indent;
         let mut key = first;
-let mut separator = '{';
+        let mut separator = '{';
         loop {
             self.json.push(std::mem::replace(&mut separator, ','));
             key.write(&mut self.json)?;

@@ -31,7 +31,7 @@ impl KubeReader {
         // Room for the timestamps.
         let room = 2 * size.bytes();
         let mut body = Vec::new();
-let mut is_cut = false;
+        let mut is_cut = false;
         while let Some(chunk) = chunks.next().await {
             body.extend_from_slice(&chunk?);
             if body.len() > room + room / 2 {
@@ -73,7 +73,7 @@ let mut is_cut = false;
 
     async fn data(&self, resource: &str, key: &Key) -> Lookup<RawData> {
         let namespace = url_encode(&key.namespace);
-let name = url_encode(&key.name);
+        let name = url_encode(&key.name);
         let path = format!("/api/v1/namespaces/{namespace}/{resource}/{name}");
         let body = match self.getter.get(&path, JSON).await {
             Ok((_, body)) => body,
@@ -124,7 +124,11 @@ fn parse_log(body: &str, size: LogSize) -> Log {
     }
     Log {
         text: text.into(),
-        times: if lines.iter().all(|(time, _)| time.is_some()) {lines.iter().map(|(time, _)| *time).collect()} else {Arc::default()},
+        times: if lines.iter().all(|(time, _)| time.is_some()) {
+            lines.iter().map(|(time, _)| *time).collect()
+        } else {
+            Arc::default()
+        },
         is_partial: lines.len() < all.len()
             || u32::try_from(lines.len()).is_ok_and(|count| count >= size.lines()),
     }
@@ -161,7 +165,7 @@ impl<'a> Stamps<'a> {
         let (seconds, rest) = rest.split_at_checked(2)?;
         let (fraction, zone) = rest.strip_prefix('.')?.split_at_checked(9)?;
         let seconds: i64 = seconds.parse().ok()?;
-let fraction: i64 = fraction.parse().ok()?;
+        let fraction: i64 = fraction.parse().ok()?;
         Some(([minute, zone], seconds * 1_000_000_000 + fraction))
     }
 }

@@ -129,7 +129,7 @@ impl KubeReader {
             return Ok(Vec::new());
         };
         let mut translator = Translator::default();
-let mut objects = Vec::new();
+        let mut objects = Vec::new();
         let mut pages = Pages::new(&path, PAGE_SIZE, "");
         let accept = if kind.resource().builtin {
             PROTOBUF

@@ -107,6 +107,6 @@ impl ObjectList<'_> {
 /// Gives only the position of an error, because the parser's message may quote a value.
 fn unreadable(err: serde_json::Error) -> ReadError {
     let line = err.line();
-let column = err.column();
+    let column = err.column();
     ReadError::Unreadable(format!("not a JSON list, at line {line} column {column}").into())
 }

@@ -106,7 +106,9 @@ impl LogQuery {
         if let Some(since) = since {
             path.push_str(&format!("&sinceTime={since:.0}"));
         }
-        if !self.follow && let Some(bytes) = self.limit_bytes {
+        if !self.follow
+            && let Some(bytes) = self.limit_bytes
+        {
             path.push_str(&format!("&limitBytes={bytes}"));
         }
         path
@@ -289,7 +291,11 @@ impl KubeReader {
     async fn other_kind(&self, name: &str) -> Option<ApiKind> {
         let served = self.served.read().await;
         let found = served.kinds.iter().find(|kind| *kind.name == *name);
-        if Kind::parse(name).is_none() { found.cloned() } else { None }
+        if Kind::parse(name).is_none() {
+            found.cloned()
+        } else {
+            None
+        }
     }
 
     async fn object_json(&self, reference: &ObjectRef) -> Result<Value, ReaderError> {

@@ -326,7 +326,7 @@ impl ClusterTasks {
             self.openshift(),
         );
         let (user, groups) = user.unwrap_or_default();
-let admin = admin.unwrap_or_default();
+        let admin = admin.unwrap_or_default();
         let version = version.ok();
         let version = version
             .as_ref()
@@ -431,7 +431,7 @@ let admin = admin.unwrap_or_default();
         let resource = kind.resource();
         let prefix = self.served.read().await.prefix(kind).map(str::to_owned);
         let prefix = if resource.namespaced { prefix } else { None };
-let Some(prefix) = prefix else {
+        let Some(prefix) = prefix else {
             let forbidden = Update::Freshness(kind, Freshness::Forbidden(denial));
             self.sender(kind).send(forbidden).await.ok();
             return tokio::time::sleep(RECHECK_INTERVAL).await;

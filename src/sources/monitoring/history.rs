@@ -115,7 +115,11 @@ async fn fill<K: Ord>(
 ) -> Part<K, FillHistory> {
     let Partial { data, mut gaps } = prometheus.query(capacity).await?;
     let capacities = keyed(data, key);
-    let mut used = if capacities.is_empty() {Partial::default()} else {prometheus.query_range(used, queries::FILL_WINDOW).await?};
+    let mut used = if capacities.is_empty() {
+        Partial::default()
+    } else {
+        prometheus.query_range(used, queries::FILL_WINDOW).await?
+    };
     gaps.append(&mut used.gaps);
     let with_capacity = |(key, used): (K, Vec<Sample>)| {
         let capacity = capacities.get(&key)?.last()?.value as u64;

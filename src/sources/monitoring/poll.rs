@@ -45,7 +45,7 @@ impl Monitor {
     /// Sends updates until the receiver is dropped. Each request ends at its own time-out.
     pub(crate) async fn follow<T>(self, tx: mpsc::Sender<T>, wrap: impl Fn(MonitoringUpdate) -> T) {
         let prometheus = self.prometheus.as_ref();
-let alertmanager = self.alertmanager.as_deref();
+        let alertmanager = self.alertmanager.as_deref();
         let managed = repeat(ALERTS_INTERVAL, alertmanager, move || {
             read_alerts(alertmanager, future::pending(), alerts::of_alertmanager)
         });
@@ -82,7 +82,7 @@ let alertmanager = self.alertmanager.as_deref();
         give_up: impl Future<Output = ()>,
     ) -> Vec<MonitoringUpdate> {
         let prometheus = self.prometheus.as_ref();
-let alertmanager = self.alertmanager.as_deref();
+        let alertmanager = self.alertmanager.as_deref();
         let give_up = give_up.shared();
         let (managed, firing, history) = tokio::join!(
             read_alerts(alertmanager, give_up.clone(), alerts::of_alertmanager),

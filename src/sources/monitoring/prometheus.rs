@@ -149,7 +149,7 @@ impl Prometheus {
         let end = self.now.as_second();
         let start = end.saturating_sub_unsigned(window.length.as_secs());
         let start = start.to_string();
-let end = end.to_string();
+        let end = end.to_string();
         let step = window.step.as_secs().to_string();
         let parameters = [
             ("query", query),

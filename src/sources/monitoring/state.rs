@@ -174,7 +174,9 @@ impl Server {
         }
         let heard = self.alerts.heard.max(self.history.heard);
         let mut gaps = self.history.gaps("usage history");
-if are_alerts_used { gaps.extend(self.alerts.gaps("alerts")); }
+        if are_alerts_used {
+            gaps.extend(self.alerts.gaps("alerts"));
+        }
         gaps.dedup();
         let state = match (self.outage(), heard) {
             (Some((failure, retry)), _) => {
@@ -207,7 +209,7 @@ if are_alerts_used { gaps.extend(self.alerts.gaps("alerts")); }
 
 fn failed(failure: &Failure, retry: Time, heard: Option<Time>) -> SourceState {
     let why = Text::from(&failure.why);
-let retry = Some(retry);
+    let retry = Some(retry);
     match (&failure.advice, heard) {
         (Some(advice), _) => SourceState::Refused {
             why,
@@ -246,14 +248,18 @@ impl State {
         let mut updates = Vec::new();
         match event {
             Event::Alertmanager(reading) => {
-                let alerts = self.alertmanager.record(|status| &mut status.alerts, reading);
+                let alerts = self
+                    .alertmanager
+                    .record(|status| &mut status.alerts, reading);
                 updates.extend(alerts.map(MonitoringUpdate::Alerts));
             }
             Event::PrometheusAlerts(reading) => {
                 self.fallback = self.prometheus.record(|status| &mut status.alerts, reading);
             }
             Event::History(reading) => {
-                let history = self.prometheus.record(|status| &mut status.history, reading);
+                let history = self
+                    .prometheus
+                    .record(|status| &mut status.history, reading);
                 updates.extend(history.map(MonitoringUpdate::History));
             }
         }

@@ -82,7 +82,7 @@ impl ScheduledProbe {
             return;
         }
         let probe = &*self.state.name;
-let endpoint = &*self.state.target;
+        let endpoint = &*self.state.target;
         match outcome {
             ProbeOutcome::Open(_) => tracing::info!(probe, endpoint, "probe succeeded"),
             _ => tracing::warn!(probe, endpoint, error = ?redacted(outcome), "probe failed"),

@@ -58,7 +58,7 @@ pub(super) fn assign(state: &mut PveState, parts: &Schedule) {
     let storages = state.storages.iter();
     let storages = storages.filter(|storage| storage.content.iter().any(|kind| *kind == "backup"));
     let mut listings = Vec::new();
-let mut unread = None;
+    let mut unread = None;
     for storage in storages {
         match listing(storage, parts) {
             Ok(listing) => listings.push(listing),
@@ -85,7 +85,9 @@ let mut unread = None;
 fn archive(guest: &Guest, parts: &Schedule) -> Option<Archive> {
     let (_, revision) = plan::inspected_backup(guest)?;
     let part = Part::Guest(guest.id, GuestPart::BackupVolumes);
-    let received = parts.received(&part).filter(|received| received.revision == revision);
+    let received = parts
+        .received(&part)
+        .filter(|received| received.revision == revision);
     match received.map(|received| &received.value) {
         Some(Answer::Archive(archive)) => Some(archive.clone()),
         _ => parts.error(&part).map(|_| Archive::Unreadable),
@@ -95,7 +97,7 @@ fn archive(guest: &Guest, parts: &Schedule) -> Option<Archive> {
 /// Returns the last listing of a storage, or the reason why none counts.
 fn listing<'a>(storage: &PveStorage, parts: &'a Schedule) -> Result<&'a Listing, Text> {
     let part = Part::storage(storage);
-let name = &storage.name;
+    let name = &storage.name;
     // Nothing can be restored from an inactive storage, whatever it listed before.
     if storage.active == Some(false) && parts.error(&part).is_some() {
         return Err(format!("storage {name} is offline").into());

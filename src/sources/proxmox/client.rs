@@ -314,6 +314,10 @@ impl Client {
             || ["eof", "reset", "close_notify"]
                 .iter()
                 .any(|word| cause.contains(word));
-        if was_accepted {PveError::Closed(cause)} else {PveError::Transport(cause)}
+        if was_accepted {
+            PveError::Closed(cause)
+        } else {
+            PveError::Transport(cause)
+        }
     }
 }

@@ -145,7 +145,11 @@ async fn read(client: &Client, request: Request) -> (Request, Result<Value, PveE
 
 /// Returns the time until the next poll.
 fn interval(state: &PveState, usual: Duration) -> Duration {
-    if state.tasks.iter().any(|task| task.ended.is_none()) {BUSY_INTERVAL.min(usual)} else {usual}
+    if state.tasks.iter().any(|task| task.ended.is_none()) {
+        BUSY_INTERVAL.min(usual)
+    } else {
+        usual
+    }
 }
 
 /// Returns the time until the next poll, after this many have failed.

@@ -53,7 +53,7 @@ pub(super) fn requests(lists: &Lists, state: &PveState, reads: HostReads) -> Vec
     }
     for storage in &lists.state.storages {
         let node = &storage.node;
-let name = &storage.name;
+        let name = &storage.name;
         let path = format!("/nodes/{node}/storage/{name}/content?content=backup");
         let revision = hash(&(storage.active, last_backup));
         plan.add(Part::storage(storage), node, path, MINUTE, revision);
@@ -66,7 +66,7 @@ let name = &storage.name;
     }
     for task in failures(state) {
         let node = &task.node;
-let upid = &task.upid;
+        let upid = &task.upid;
         let path = format!("/nodes/{node}/tasks/{upid}/log?limit={LOG_LINES}");
         plan.add(Part::log(task), node, path, HOUR, 0);
     }
@@ -122,7 +122,7 @@ impl RequestPlan<'_> {
 
     fn host(&mut self, node: &PveNode, reads: HostReads, last_backup: u64) {
         let name = &node.name;
-let state = self.state;
+        let state = self.state;
         let covers_all = privileges::sees_all_updates(&self.lists.permissions, name);
         let mut add = |part: HostPart, leaf: &str, every: Duration, revision: u64| {
             let path = format!("/nodes/{name}/{leaf}");
@@ -165,15 +165,18 @@ let state = self.state;
 
     fn guest(&mut self, guest: &Guest, revision: u64) {
         let id = guest.id;
-let node = &guest.node;
-let base = guest_path(guest);
+        let node = &guest.node;
+        let base = guest_path(guest);
         let lists = self.lists;
-let state = self.state;
+        let state = self.state;
         let mut add = |part: GuestPart, path: String, every: Duration, revision: u64| {
             self.add(Part::Guest(id, part), node, path, every, revision);
         };
         let status = format!("{base}/status/current");
-        if state.node(node).is_some_and(|host| host.status == "unknown") {
+        if state
+            .node(node)
+            .is_some_and(|host| host.status == "unknown")
+        {
             add(GuestPart::Status, status, MINUTE, 0);
         } else if lists.active.contains(&id) {
             add(GuestPart::Status, status, MINUTE, lists.number);

@@ -63,8 +63,10 @@ impl Slot {
     /// `None` unless it is due. Parts that are new or known to have changed come first, then those
     /// that have waited longest.
     fn urgency(&self) -> Option<(bool, Option<Instant>)> {
-        if self.is_running { return None; }
-let every = self.request.every?;
+        if self.is_running {
+            return None;
+        }
+        let every = self.request.every?;
         let Some((at, revision)) = self.ended else {
             return Some((false, None));
         };
@@ -174,7 +176,7 @@ impl Schedule {
             return;
         };
         let at = Instant::now();
-let revision = request.revision;
+        let revision = request.revision;
         (slot.is_running, slot.ended, slot.error) = (false, Some((at, revision)), None);
         slot.failures = if result.is_ok() {
             0
@@ -269,7 +271,7 @@ mod tests {
                 .collect(),
         );
         let mut running = VecDeque::new();
-let mut lanes = Vec::new();
+        let mut lanes = Vec::new();
         while !schedule.is_idle() {
             running.extend(std::iter::from_fn(|| schedule.start_next()));
             let slow = running

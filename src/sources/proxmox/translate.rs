@@ -68,7 +68,7 @@ fn list(value: &Value, separator: char) -> Vec<Text> {
 /// `/cluster/resources`.
 pub(super) fn resources(host: &str, rows: &Value) -> PveState {
     let mut state = PveState::default();
-let mut storages = Vec::new();
+    let mut storages = Vec::new();
     for row in rows.as_array().into_iter().flatten() {
         match row["type"].as_str() {
             Some("lxc") => state.guests.extend(guest(host, GuestKind::Lxc, row)),
@@ -101,7 +101,11 @@ fn guest(host: &str, kind: GuestKind, row: &Value) -> Option<Guest> {
         cpu: if known { float(&row["cpu"]) } else { None },
         memory: if known { count(&row["mem"]) } else { None },
         memory_max: count(&row["maxmem"]),
-        disk: if known && kind == GuestKind::Lxc { count(&row["disk"]) } else { None },
+        disk: if known && kind == GuestKind::Lxc {
+            count(&row["disk"])
+        } else {
+            None
+        },
         disk_max: count(&row["maxdisk"]),
         uptime: if known { count(&row["uptime"]) } else { None },
         lock: text(&row["lock"]),

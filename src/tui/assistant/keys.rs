@@ -108,7 +108,7 @@ fn open_fix(app: &mut App) {
         return;
     };
     let proposal = question.proposal().cloned();
-let incident = question.incident.clone();
+    let incident = question.incident.clone();
     match proposal {
         Some(proposal) => fix::update::open_suggested(app, proposal, incident),
         None => app.notify("there is no edit that can become a fix"),

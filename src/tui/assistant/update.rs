@@ -153,9 +153,11 @@ pub(crate) fn observe(app: &mut App) {
         if !question.is_resolved {
             question.is_resolved =
                 tracker::is_resolved(question.incident.as_ref(), app) == Some(true);
-            if question.obstacle_to_learning().is_none() && let Some(incident) = &question.incident {
+            if question.obstacle_to_learning().is_none()
+                && let Some(incident) = &question.incident
+            {
                 let title = &incident.title;
-let key = app.keys.key(Act::Learn);
+                let key = app.keys.key(Act::Learn);
                 let offer = "saves the model's suggestion as a draft runbook";
                 app.notify(format!("● resolved: {title} · {key} {offer}"));
             }

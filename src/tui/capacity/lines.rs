@@ -30,7 +30,11 @@ pub(super) struct SectionLayout<'a> {
 impl<'a> SectionLayout<'a> {
     pub(super) fn new(section: &'a Section, theme: &'a Theme, width: usize) -> Self {
         // the title stands above the symbols and the names
-        let title = if section.columns.is_empty() {0} else {(cells(&section.title) + 1).saturating_sub(SYMBOL)};
+        let title = if section.columns.is_empty() {
+            0
+        } else {
+            (cells(&section.title) + 1).saturating_sub(SYMBOL)
+        };
         let ranks = section.columns.iter().map(|column| column.rank);
         let mut layout = Self {
             section,
@@ -60,7 +64,11 @@ impl<'a> SectionLayout<'a> {
     }
 
     fn width_of(&self, column: &Column) -> usize {
-        if column.has_gauge {self.gauge + 1 + column.width} else {column.width.max(cells(column.heading))}
+        if column.has_gauge {
+            self.gauge + 1 + column.width
+        } else {
+            column.width.max(cells(column.heading))
+        }
     }
 
     fn taken(&self) -> usize {
@@ -69,7 +77,11 @@ impl<'a> SectionLayout<'a> {
     }
 
     pub(super) fn heading(&self) -> Line<'static> {
-        let room = if self.section.columns.is_empty() {self.width} else {SYMBOL + self.name};
+        let room = if self.section.columns.is_empty() {
+            self.width
+        } else {
+            SYMBOL + self.name
+        };
         let title = pad(&format!(" {}", self.section.title), room, false);
         let mut spans = vec![Span::styled(title, self.theme.accent())];
         for column in self.columns() {

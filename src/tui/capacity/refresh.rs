@@ -48,7 +48,11 @@ pub(crate) fn on_report(
     let refresh = &mut app.derived.capacity;
     refresh.is_running = false;
     // a cluster that is still loading is tried again at the next tick
-    refresh.not_before = if result.is_ok() { app.now.checked_add(pause).ok() } else { None };
+    refresh.not_before = if result.is_ok() {
+        app.now.checked_add(pause).ok()
+    } else {
+        None
+    };
     for screen in &mut app.stack {
         if let Screen::Capacity(screen) = screen {
             screen.set_result(result.clone());

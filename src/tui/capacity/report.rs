@@ -4,7 +4,8 @@ use super::section::{Cell, Column, Gauge, Row, Section};
 use crate::{
     domain::{Kind, ObjectRef, Profile, Quantity, Thresholds},
     insight::capacity::{
-        CapacityOverview, ClassUse, Cluster, Forecast, Level, NamespaceUse, NodeCapacity, PodCount, Share,
+        CapacityOverview, ClassUse, Cluster, Forecast, Level, NamespaceUse, NodeCapacity, PodCount,
+        Share,
     },
     text::{bytes, capitalized, percent},
 };
@@ -90,7 +91,7 @@ fn requested(share: &Share, bounds: &Thresholds) -> Cell {
 
 fn nodes(overview: &CapacityOverview, profile: &Profile) -> Section {
     let cluster = &overview.cluster;
-let bounds = &profile.thresholds;
+    let bounds = &profile.thresholds;
     let columns = vec![
         Column::new("CPU requested", "CPU requested", 0),
         Column::new("cores", "cores", 3),

@@ -58,7 +58,10 @@ impl CapacityScreen {
     fn list_rows(&mut self, selected: Option<(usize, ObjectRef)>) {
         let wanted = self.filter.trim().to_lowercase();
         let contains = |text: &str| wanted.is_empty() || text.to_lowercase().contains(&wanted);
-        let sections = self.report().into_iter().flat_map(|report| &report.sections);
+        let sections = self
+            .report()
+            .into_iter()
+            .flat_map(|report| &report.sections);
         let mut shown = Vec::new();
         for (number, section) in sections.enumerate() {
             let rows = section.rows.iter().enumerate();

@@ -124,7 +124,7 @@ fn on_edit(app: &mut App) {
     input.completed = None;
     input.recalled = None;
     let kind = input.kind;
-let text = input.text.clone();
+    let text = input.text.clone();
     match (kind, app.stack.last_mut()) {
         (InputKind::Filter, Some(Screen::Capacity(screen))) => screen.set_filter(&text),
         (InputKind::Filter, _) => edit_filter(app, &text),
@@ -319,8 +319,8 @@ pub(crate) fn command(app: &mut App, line: &str) {
         ("ctx" | "context", "") => picker::contexts(app),
         ("ctx" | "context", name) => picker::go_to_context(app, name.to_owned()),
         (word, _) if runs_program(app, word, rest) => command::begin(app, line),
-(word, _) if names::is_kind(app, word) => open(app, word, rest),
-(word, _) => match aliases::command(word) {
+        (word, _) if names::is_kind(app, word) => open(app, word, rest),
+        (word, _) => match aliases::command(word) {
             Some(Command::Quit) => quit(app),
             Some(Command::Help) => help::open(app),
             Some(Command::Aliases) => help::open_tables(app),

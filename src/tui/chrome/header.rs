@@ -146,8 +146,13 @@ fn sources(app: &App, detail: Detail) -> Vec<Span<'static>> {
 fn indicator(app: &App, status: &SourceStatus, ages: bool) -> Part {
     let theme = &app.theme;
     let with_age = |symbol: &str, at: Time| format!("{symbol} {}", age(Some(at), app.now));
-    let heard = |symbol: &str, at: Time| if ages
-        && app.now.duration_since(at).as_secs() >= QUIET_AFTER {with_age(symbol, at)} else {symbol.to_owned()};
+    let heard = |symbol: &str, at: Time| {
+        if ages && app.now.duration_since(at).as_secs() >= QUIET_AFTER {
+            with_age(symbol, at)
+        } else {
+            symbol.to_owned()
+        }
+    };
     match &status.state {
         SourceState::Live(at) => (heard("●", *at), theme.good()),
         SourceState::Limited { at, .. } => (heard("▲", *at), theme.warning()),
@@ -256,7 +261,11 @@ fn incident_counts(app: &App, long: bool) -> Vec<Part> {
         Some((critical, _)) => Some((format!("✖ {critical} critical"), theme.broken())),
     });
     if let Some((_, warnings @ 1..)) = counts {
-        let text = if long {counted(warnings, "warning")} else {warnings.to_string()};
+        let text = if long {
+            counted(warnings, "warning")
+        } else {
+            warnings.to_string()
+        };
         parts.push((format!("▲ {text}"), theme.warning()));
     }
     let snoozed = app.incidents.snoozed(app.now).count();
@@ -269,7 +278,7 @@ fn incident_counts(app: &App, long: bool) -> Vec<Part> {
 /// fit in `room`.
 fn counts(app: &App, long: bool, room: usize) -> Vec<Part> {
     let theme = &app.theme;
-let inventory = &app.inventory;
+    let inventory = &app.inventory;
     let mut parts: Vec<Part> = Vec::from_iter(requests::view::count(app));
     parts.extend(incident_counts(app, long));
     if let Some(name) = &app.namespace {
@@ -288,7 +297,7 @@ let inventory = &app.inventory;
 /// Returns the healthy and total counts for each kind, with and without the word for healthy.
 fn shares(app: &App) -> (Vec<Part>, Vec<Part>) {
     let theme = &app.theme;
-let inventory = &app.inventory;
+    let inventory = &app.inventory;
     let pvcs = inventory.claims.iter();
     let pvcs = pvcs.filter(|pvc| app.shows_namespace(pvc.meta.namespace()));
     let pvcs = pvcs.map(|pvc| &*pvc.phase == "Bound");

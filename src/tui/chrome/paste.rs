@@ -25,7 +25,7 @@ pub(super) fn into_command(typed: &str, pasted: &str) -> Result<String, PasteErr
     let mut line = String::new();
     let mut quote = None;
     let mut starts_word = true;
-let mut has_ended = false;
+    let mut has_ended = false;
     while let Some(next) = rest.next() {
         match (next, quote) {
             ('\\', None | Some('"')) if rest.next_if_eq(&'\n').is_some() => continue,

@@ -67,7 +67,11 @@ pub(crate) fn namespaces(app: &mut App) {
     let all = Choice::none("all namespaces", counted(app.inventory.pods.len(), "pod"));
     let found = namespaces_with_pods(app);
     let each = found.iter().map(|(name, pods)| {
-        if *pods == 0 && app.inventory.why_not_read(Kind::Pod, name).is_some() {Choice::new(name, "not read")} else {Choice::new(name, counted(*pods, "pod"))}
+        if *pods == 0 && app.inventory.why_not_read(Kind::Pod, name).is_some() {
+            Choice::new(name, "not read")
+        } else {
+            Choice::new(name, counted(*pods, "pod"))
+        }
     });
     let choices = std::iter::once(all).chain(each).collect();
     // preselect "all" if a namespace is set, otherwise the namespace of the selected row
@@ -236,7 +240,7 @@ pub(crate) fn playbooks(app: &mut App, playbooks: impl Iterator<Item = (String, 
             note,
         });
     let title = "Playbook to check";
-let kind = PickerKind::Playbook;
+    let kind = PickerKind::Playbook;
     app.picker = Some(Picker::new(title, kind, choices.collect(), None));
 }
 

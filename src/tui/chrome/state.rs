@@ -116,7 +116,9 @@ impl Picker {
         let exact = shown
             .iter()
             .position(|item| item.label.eq_ignore_ascii_case(&needle));
-        if let Some(exact) = exact && let PickerKind::Column = &self.kind {
+        if let Some(exact) = exact
+            && let PickerKind::Column = &self.kind
+        {
             shown[..=exact].rotate_right(1);
         }
         shown

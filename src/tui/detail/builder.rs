@@ -86,7 +86,7 @@ impl Lines<'_> {
 
     pub(super) fn metadata_and_events(&mut self, object: &Object) {
         let kind = object.kind();
-let meta = object.meta();
+        let meta = object.meta();
         self.head("Object");
         if let Some(since) = meta.deleting.time() {
             self.field_at(
@@ -119,10 +119,15 @@ let meta = object.meta();
         // the events of an application come from the Argo CD API instead
         let has_argo_events =
             matches!(object, Object::App(app) if self.inventory.can_ask_about(app));
-let events: Vec<std::sync::Arc<Event>> = if has_argo_events { Vec::new() } else { self
-            .inventory
-            .events_about(kind, meta)
-            .into_iter().cloned().collect() };
+        let events: Vec<std::sync::Arc<Event>> = if has_argo_events {
+            Vec::new()
+        } else {
+            self.inventory
+                .events_about(kind, meta)
+                .into_iter()
+                .cloned()
+                .collect()
+        };
         if !events.is_empty() {
             self.head(format!("Events · {}", events.len()));
         }

@@ -115,7 +115,7 @@ impl Writer {
             _ => Some(self.plain(value)),
         };
         let label = format!("{}{name}", "  ".repeat(depth));
-let is_written = text.is_some();
+        let is_written = text.is_some();
         self.out
             .push(DetailLine::Entry(label, text.unwrap_or_default()));
         if !is_written {
@@ -150,7 +150,11 @@ let is_written = text.is_some();
             .to_zoned(self.zone.clone())
             .strftime("%Y-%m-%d %H:%M")
             .to_string();
-        if at > self.now {format!("{local} (in {})", age(Some(self.now), at))} else {format!("{local} ({} ago)", age(Some(at), self.now))}
+        if at > self.now {
+            format!("{local} (in {})", age(Some(self.now), at))
+        } else {
+            format!("{local} ({} ago)", age(Some(at), self.now))
+        }
     }
 
     fn plain(&self, value: &Value) -> String {

@@ -113,9 +113,13 @@ impl Detail {
     pub(super) fn go_to_link(&mut self, lines: &[DetailLine], forwards: bool) {
         let cursor = self.cursor;
         let links = || (0..lines.len()).filter(|at| lines[*at].link().is_some());
-        let next = if forwards {links().find(|at| *at > cursor).or_else(|| links().next())} else {links()
+        let next = if forwards {
+            links().find(|at| *at > cursor).or_else(|| links().next())
+        } else {
+            links()
                 .rfind(|at| *at < cursor)
-                .or_else(|| links().next_back())};
+                .or_else(|| links().next_back())
+        };
         self.cursor = next.unwrap_or(cursor);
     }
 
@@ -146,7 +150,8 @@ impl Detail {
         if let Object::App(app) = &object {
             lines.app(app, &self.details, &self.toggled, self.wide);
         }
-        if let Object::Custom(_) | Object::ConfigMap(_) | Object::Secret(_) = &object && let Some((row, columns)) = &self.remote.row
+        if let Object::Custom(_) | Object::ConfigMap(_) | Object::Secret(_) = &object
+            && let Some((row, columns)) = &self.remote.row
         {
             lines.server_row(row, columns);
         }

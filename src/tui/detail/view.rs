@@ -106,7 +106,7 @@ struct Heights<'a> {
 impl Heights<'_> {
     fn of(&mut self, range: std::ops::Range<usize>) -> usize {
         let first = range.start;
-let names = label_width(&self.lines[range.clone()], self.width);
+        let names = label_width(&self.lines[range.clone()], self.width);
         let height = |at: usize| match &self.lines[at] {
             DetailLine::Head(_) => 1 + usize::from(at > first),
             DetailLine::Link(..) | DetailLine::Tree { .. } => 1,
@@ -402,7 +402,7 @@ fn pair(
     let same = left == right;
     let rows = |text: Option<&Text>| text.map_or_else(Vec::new, |text| manifest_line(text, half));
     let left_rows = rows(left);
-let right_rows = rows(right);
+    let right_rows = rows(right);
     let side = |rows: &[String], at: usize, mark: &str, style: Style| {
         let mark = if same || at > 0 || rows.is_empty() {
             " "

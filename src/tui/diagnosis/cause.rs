@@ -69,9 +69,9 @@ impl CausePane<'_> {
     /// Renders the pane, with as much evidence before the fix as leaves the fix on the screen.
     fn lines(&self, quote_lines: usize) -> Vec<Line<'static>> {
         let theme = &self.app.theme;
-let guide = self.guide;
-let cause = self.cause;
-let width = self.width;
+        let guide = self.guide;
+        let cause = self.cause;
+        let width = self.width;
         let room = width.saturating_sub(3);
         let mut title = Vec::new();
         if self.is_only_cause {
@@ -83,8 +83,9 @@ let width = self.width;
             .map(|evidence| quoted(theme, evidence, &guide.subject, room, quote_lines))
             .collect();
         let suspect = guide.suspect.as_ref();
-        let suspect =
-            suspect.map_or_else(Vec::new, |suspect| suspect_lines(theme, suspect, room, quote_lines));
+        let suspect = suspect.map_or_else(Vec::new, |suspect| {
+            suspect_lines(theme, suspect, room, quote_lines)
+        });
         let (mut steps, verify) = fix(self.app, guide, cause, width);
         if is_recovering(&self.app.inventory, &self.app.profile, cause) {
             steps = paragraph(

@@ -85,7 +85,7 @@ pub(super) fn checks(
     }
     if !folded.is_empty() {
         let count = counted(folded.len(), "check");
-let key = app.keys.key(Act::NextPane);
+        let key = app.keys.key(Act::NextPane);
         lines.push(Line::from(vec![
             Span::styled(" ● ", theme.good()),
             Span::styled(format!("{count} passed: {key} opens"), theme.dim()),
@@ -132,11 +132,10 @@ pub(crate) fn provisioning_steps(
     width: usize,
 ) -> Vec<Line<'static>> {
     let theme = &app.theme;
-if &*diagnosis.subject.kind != "PersistentVolumeClaim" { return Vec::new(); }
-let Some(claim) = app
-        .inventory
-        .claims
-        .get(&diagnosis.subject.key) else {
+    if &*diagnosis.subject.kind != "PersistentVolumeClaim" {
+        return Vec::new();
+    }
+    let Some(claim) = app.inventory.claims.get(&diagnosis.subject.key) else {
         return Vec::new();
     };
     let mut lines = Vec::new();

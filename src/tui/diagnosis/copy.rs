@@ -29,9 +29,9 @@ pub(crate) fn on_reply(app: &mut App, result: Result<Box<EvidenceBundle>, String
     match result {
         Ok(evidence) => {
             let subject = evidence.subject.short();
-let text = evidence.markdown();
+            let text = evidence.markdown();
             let pieces = counted(evidence.pieces.len(), "piece");
-let size = text.len().div_ceil(1000);
+            let size = text.len().div_ceil(1000);
             app.notify(format!(
                 "copied the evidence for {subject}: {pieces}, {size} kB"
             ));

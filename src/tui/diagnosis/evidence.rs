@@ -40,7 +40,8 @@ pub(crate) fn paragraph(text: &str, style: Style, width: usize) -> Vec<Line<'sta
 
 /// Returns the evidence to show: the kubelet's back-off only if nothing else supports the cause.
 pub(super) fn deciding(cause: &Cause) -> Vec<&Evidence> {
-    let is_back_off = |evidence: &Evidence| evidence.log.is_none() && evidence.quote.contains(BACK_OFF);
+    let is_back_off =
+        |evidence: &Evidence| evidence.log.is_none() && evidence.quote.contains(BACK_OFF);
     let all = || cause.evidence.iter();
     let has_better = all().any(|evidence| evidence.supports && !is_back_off(evidence));
     all()
@@ -64,9 +65,14 @@ pub(super) fn quoted(
     let quote = clean(&evidence.quote);
     let phrase = key_phrase_range(evidence);
     let ranges = breaks(&quote, room.saturating_sub(2));
-let at = if phrase.is_empty() { 0 } else { ranges
-        .iter()
-        .position(|range| range.end > phrase.start).unwrap_or(0) };
+    let at = if phrase.is_empty() {
+        0
+    } else {
+        ranges
+            .iter()
+            .position(|range| range.end > phrase.start)
+            .unwrap_or(0)
+    };
     let first = at
         .saturating_sub(1)
         .min(ranges.len().saturating_sub(max_lines));
@@ -175,7 +181,7 @@ pub(super) fn fix(
 ) -> (Vec<Line<'static>>, Vec<Line<'static>>) {
     let room = width.saturating_sub(3);
     let theme = &app.theme;
-let selected = steps::selected(app, guide);
+    let selected = steps::selected(app, guide);
     let marked = |step, head: Span<'static>| {
         if selected == Some(step) {
             Span::styled(SELECTED, theme.accent())

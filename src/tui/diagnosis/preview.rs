@@ -27,8 +27,12 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, incident: &Inci
     };
     let inner = panel(frame, area, theme, &title, id, false);
     let width = usize::from(inner.width);
-let height = usize::from(inner.height);
-    let lines = if incident.is_alert() {alerts::view::stand_alone(app, &incident.subject, width)} else {summary(app, incident, width, height)};
+    let height = usize::from(inner.height);
+    let lines = if incident.is_alert() {
+        alerts::view::stand_alone(app, &incident.subject, width)
+    } else {
+        summary(app, incident, width, height)
+    };
     if lines.len() > height {
         let hint = more_lines(lines.len() - height, app.keys.key(Act::Open));
         on_border(frame, inner, &hint, theme.dim());

@@ -180,8 +180,11 @@ fn update_guide(
         .trace
         .as_ref()
         .is_some_and(|trace| trace.commit.is_some());
-    guide.suspect =
-        if has_commit { None } else { suspect(&timeline(inventory, Some(&guide.subject), actions)) };
+    guide.suspect = if has_commit {
+        None
+    } else {
+        suspect(&timeline(inventory, Some(&guide.subject), actions))
+    };
 }
 
 /// Returns the objects for a timeline: the selected object and, for an incident, its cause.
@@ -192,7 +195,11 @@ fn timeline_scope(app: &App) -> Vec<ObjectRef> {
         None => (current(app), PANES[app.pane] == TableId::Incidents),
         _ => (current(app), false),
     };
-    let found = if is_incident { app.scans.found.as_ref() } else { None };
+    let found = if is_incident {
+        app.scans.found.as_ref()
+    } else {
+        None
+    };
     let cause = found
         .zip(subject.as_ref())
         .and_then(|(found, subject)| found.diagnoses.get(subject)?.first())

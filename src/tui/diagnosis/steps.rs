@@ -77,13 +77,16 @@ fn first_check(cause: &Cause) -> usize {
 }
 
 fn all(app: &App, guide: &Guide) -> Vec<Step> {
-    let is_shown = guide.diagnosis.as_ref().is_some_and(|diagnosis| diagnosis.fault)
+    let is_shown = guide
+        .diagnosis
+        .as_ref()
+        .is_some_and(|diagnosis| diagnosis.fault)
         && !guide.checks_focused
         && !guide.unknown;
     if !is_shown {
         return Vec::new();
     }
-let Some(cause) = guide.current() else {
+    let Some(cause) = guide.current() else {
         return Vec::new();
     };
     has_fix(app, guide)
@@ -116,7 +119,7 @@ pub(crate) fn perform(app: &mut App, act: Act) -> bool {
         return false;
     };
     let steps = all(app, guide);
-let chosen = selected(app, guide);
+    let chosen = selected(app, guide);
     let at = steps.iter().position(|step| Some(*step) == chosen);
     let arrows_select = !guide.checks_focused
         && guide

@@ -54,8 +54,12 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, guide: &mut Gui
         ) > 0;
         return;
     }
-    let diagnosis = if guide.unknown { None } else { guide.diagnosis.as_deref() };
-let Some(diagnosis) = diagnosis else {
+    let diagnosis = if guide.unknown {
+        None
+    } else {
+        guide.diagnosis.as_deref()
+    };
+    let Some(diagnosis) = diagnosis else {
         guide.scrolls = false;
         return unknown(frame, area, theme, guide);
     };
@@ -97,7 +101,9 @@ fn draw_faulty(
                 .first()
                 .is_some_and(|head| head.content == super::evidence::SELECTED)
         });
-        if guide.shows_step && let Some((offset, step)) = offset.as_deref_mut().zip(step) {
+        if guide.shows_step
+            && let Some((offset, step)) = offset.as_deref_mut().zip(step)
+        {
             // The lower half has room for the result of a check.
             let (_, height) = inside(area);
             *offset = step.saturating_sub(height / 2);

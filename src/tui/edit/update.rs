@@ -57,7 +57,7 @@ pub(crate) fn find_for_command(app: &mut App, judgement: &Judgement) -> Option<u
 
 fn find(app: &mut App, object: ObjectRef) -> u64 {
     let id = app.next_id();
-let inventory = Box::new(app.inventory.clone());
+    let inventory = Box::new(app.inventory.clone());
     app.outbox
         .push(Job::Edit(id, EditRequest::Find(inventory, object)));
     id

@@ -18,7 +18,11 @@ pub(crate) fn lines(app: &App, dialog: &EditDialog, room: usize) -> (String, Vec
     let mut parts: Vec<(&str, Style)> = paragraphs.map(|text| (&**text, theme.text())).collect();
     if let Some(line) = &dialog.second_choice {
         let is_managed = dialog.file.as_ref().is_some_and(|file| file.app.is_some());
-        let heading = if is_managed {"Second choice, which Argo CD can revert:"} else {"Second choice, which leaves no record in Git:"};
+        let heading = if is_managed {
+            "Second choice, which Argo CD can revert:"
+        } else {
+            "Second choice, which leaves no record in Git:"
+        };
         parts.extend([(heading, theme.warning()), (line.as_str(), bold)]);
     }
 

@@ -79,7 +79,7 @@ pub(crate) fn key(app: &mut App, key: KeyEvent, mut dialog: Box<CheckoutDialog>)
 /// Renders the question, the answer so far, and why the last one was not taken.
 pub(crate) fn lines(app: &App, dialog: &CheckoutDialog, room: usize) -> Vec<Line<'static>> {
     let theme = &app.theme;
-let question = &dialog.question;
+    let question = &dialog.question;
     let plain = |head, text: String| section(app, head, vec![(None, text, theme.text())], room);
     let rejection = question.rejection.iter();
     let rejection = rejection.map(|text| (None, text.clone(), theme.warning()));

@@ -36,7 +36,7 @@ pub(super) fn lines(theme: &Theme, diff: &str, room: usize) -> Vec<Line<'static>
             *after += usize::from(sign != "-");
             let text = clean(text);
             let mut rest = &*text;
-let mut number = number.to_string();
+            let mut number = number.to_string();
             loop {
                 let part = row(rest, room.saturating_sub(GUTTER).max(1));
                 out.push(Line::from(vec![

@@ -84,12 +84,16 @@ pub(crate) fn perform(app: &mut App, act: Act) {
         app.notify(reason);
         return;
     }
-    if let Act::FixFetch = act && let Some(proposal) = fix.lacks_chart.clone() {
+    if let Act::FixFetch = act
+        && let Some(proposal) = fix.lacks_chart.clone()
+    {
         let job = FixJob::Fetch(Box::new(app.inventory.clone()), proposal);
         start(app, id, Work::Preparing, job);
         return;
     }
-    if let Act::FixEdit = act && let Some(file) = file_to_edit(fix) {
+    if let Act::FixEdit = act
+        && let Some(file) = file_to_edit(fix)
+    {
         return edit::update::open(app, file);
     }
     let (Some(prepared), Some(proposal)) =

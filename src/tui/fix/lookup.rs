@@ -42,10 +42,10 @@ pub(crate) fn request(app: &mut App) {
         return;
     }
     let inventory = Box::new(app.inventory.clone());
-let diagnosis = Box::new(diagnosis.clone());
+    let diagnosis = Box::new(diagnosis.clone());
     let job = FixJob::Locate(inventory, diagnosis, guide.cause, app.now);
     let object = cause.object.clone();
-let cause = Text::from(&*cause.id);
+    let cause = Text::from(&*cause.id);
     let id = app.next_id();
     app.outbox.push(Job::Fix(FixRequest { id, job }));
     if let Some(Screen::Guide(guide)) = app.stack.last_mut() {

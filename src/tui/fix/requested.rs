@@ -86,7 +86,9 @@ pub(crate) fn outcome(app: &App, id: u64, ticket: &Ticket) -> Option<RequestOutc
             push.outcome
         )));
     }
-    if fix.prepared.is_none() && let Some(error) = &fix.error {
+    if fix.prepared.is_none()
+        && let Some(error) = &fix.error
+    {
         return Some(RequestOutcome::Refused(format!(
             "there is no patch: {error}"
         )));

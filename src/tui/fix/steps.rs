@@ -80,7 +80,7 @@ fn sync(app: &App, fix: &Fix) -> (Mark, String) {
         return (Mark::Later, name);
     };
     let refresh = app.keys.key(Act::FixRefresh);
-let sync = app.keys.key(Act::FixSync);
+    let sync = app.keys.key(Act::FixSync);
     let (mark, state) = match &fix.rollout {
         Rollout::Unknown => (Mark::Unknown, "cannot be read".into()),
         Rollout::Unseen(revision) if revision.is_empty() => (

@@ -352,7 +352,7 @@ fn sync_counts_only_at_the_pushed_commit() {
         rollout(&application, COMMIT)
     };
     let synced = SyncStatus::Synced;
-let differs = SyncStatus::OutOfSync;
+    let differs = SyncStatus::OutOfSync;
     let manual = Rollout::OutOfSync { automated: false };
     assert_eq!(state("abc", synced, None), Rollout::Unseen("abc".into()));
     assert_eq!(state(COMMIT, differs, None), manual);

@@ -149,7 +149,7 @@ pub(crate) fn is_deleting_class(app: &App, object: &ObjectRef) -> bool {
 /// Returns the fix for one cause of a diagnosis.
 pub(super) fn of_cause(app: &App, diagnosis: &Conclusion, index: usize) -> Option<Fix> {
     let scan = app.scans.found.as_ref()?;
-let cause = diagnosis.causes.get(index)?;
+    let cause = diagnosis.causes.get(index)?;
     let find = |test: &dyn Fn(&Incident) -> bool| scan.incidents.iter().find(|one| test(one));
     let incident = find(&|one| one.root == cause.object && *one.cause == *cause.id)
         .or_else(|| find(&|one| one.subject == diagnosis.subject))
@@ -272,7 +272,10 @@ pub(crate) fn on_reply(app: &mut App, FixReply { id, result }: FixReply) {
                 let proposal = &prepared.proposal;
                 let class = proposal.recreates_class().then(|| proposal.object.clone());
                 observe(app);
-                if is_shown && app.modal.is_none() && let Some(class) = class {
+                if is_shown
+                    && app.modal.is_none()
+                    && let Some(class) = class
+                {
                     operation::begin(app, Operation::RECREATE_CLASS, &[class]);
                 }
             }
@@ -285,7 +288,7 @@ pub(crate) fn on_reply(app: &mut App, FixReply { id, result }: FixReply) {
 pub(crate) fn observe(app: &mut App) {
     for (id, mut fix) in std::mem::take(&mut app.fixes) {
         let was_synced = fix.rollout == Rollout::Synced;
-let was_resolved = fix.is_resolved;
+        let was_resolved = fix.is_resolved;
         watch::observe(&mut fix, app);
         if fix.rollout == Rollout::Synced
             && !was_synced

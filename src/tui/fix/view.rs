@@ -151,7 +151,7 @@ fn without_patch(app: &App, fix: &Fix, room: usize) -> Vec<Line<'static>> {
 /// Renders the change, its place in Git, and what prevents a commit.
 fn place(app: &App, fix: &Fix, prepared: &PreparedFix, room: usize) -> Vec<Line<'static>> {
     let theme = &app.theme;
-let at = &prepared.patch.location;
+    let at = &prepared.patch.location;
     let bold = theme.text().add_modifier(Modifier::BOLD);
     let repository = match at.revision.as_str() {
         "" => at.repository.clone(),
@@ -176,12 +176,12 @@ let at = &prepared.patch.location;
 /// Renders the reason for the value, the side effects and the checks.
 fn explanation(app: &App, prepared: &PreparedFix, room: usize) -> Vec<Line<'static>> {
     let theme = &app.theme;
-let patch = &prepared.patch;
+    let patch = &prepared.patch;
     let notes = prepared.proposal.notes.iter().chain(&patch.notes);
     let notes = notes.map(|text| (Some(("▲", theme.warning())), text.clone(), theme.text()));
     let checks = patch.checks.iter().map(|check| {
         let name = &check.name;
-let detail = &check.detail;
+        let detail = &check.detail;
         let (mark, text) = if check.ran {
             (("●", theme.good()), format!("{name}: {detail}"))
         } else {

@@ -152,7 +152,7 @@ pub(crate) fn lines(
     height: usize,
 ) -> (String, Vec<Line<'static>>) {
     let theme = &app.theme;
-let cursor = clamped(app, cursor);
+    let cursor = clamped(app, cursor);
     let title = format!("port-forwards · {}", app.forwards.len());
     if app.forwards.is_empty() {
         let key = app.keys.key(Act::PortForward);
@@ -168,7 +168,7 @@ let cursor = clamped(app, cursor);
         pad(&format!(" {mark} {}", row.join("  ")), room, false)
     };
     let mut lines = Vec::new();
-let mut selected_end = 0;
+    let mut selected_end = 0;
     for (at, (forward, row)) in app.forwards.iter().zip(&rows).enumerate() {
         lines.push(if at == cursor {
             Line::styled(row_text('▶', row), theme.selected())

@@ -52,7 +52,7 @@ pub(super) fn start_typed(app: &mut App, judgement: &Judgement) -> bool {
 /// Starts a forward in the current context.
 fn start(app: &mut App, command: PortForward) {
     let id = app.next_id();
-let context = app.inventory.identity.context.to_string();
+    let context = app.inventory.identity.context.to_string();
     let request = ForwardRequest::Start(id, context.clone(), Box::new(command.clone()));
     app.outbox.push(Job::Forward(request));
     app.notify(format!("starting a port-forward to {command}"));

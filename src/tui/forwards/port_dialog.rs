@@ -77,7 +77,7 @@ pub(crate) fn key(app: &mut App, key: KeyEvent, mut dialog: Box<PortDialog>) {
         KeyCode::Esc => return,
         KeyCode::Enter => {
             let command = dialog.command.clone();
-let chosen = dialog.chosen();
+            let chosen = dialog.chosen();
             match command.with_ports(chosen.split_whitespace()) {
                 Ok(command) => return start(app, command),
                 Err(_) if chosen.trim().is_empty() => app.notify("type a port, such as 8080:80"),

@@ -37,7 +37,13 @@ pub(crate) fn timed(app: &App, line: &MorningLine) -> String {
     let is_recent = line
         .from
         .is_some_and(|from| seconds_between(from, app.now) < RECENT_SECS);
-    let times = line.times(|at, before| if is_recent {clock(app, at, at)} else {clock(app, at, before.unwrap_or(app.now))});
+    let times = line.times(|at, before| {
+        if is_recent {
+            clock(app, at, at)
+        } else {
+            clock(app, at, before.unwrap_or(app.now))
+        }
+    });
     match times.as_str() {
         "" => line.sentence(),
         times => format!("{times}  {}", line.sentence()),

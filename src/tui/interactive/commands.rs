@@ -89,7 +89,7 @@ pub(super) fn debug_container(
     now: Time,
 ) -> Vec<Launch> {
     let kind = target.object.kind.to_lowercase();
-let key = &target.object.key;
+    let key = &target.object.key;
     let name = format!("{kind}/{}", key.name);
     let mut arguments = vec!["oc", "debug", "-n", &key.namespace, &name, "-c", container];
     arguments.extend((!has_shell).then_some(DEBUG_IMAGE));
@@ -113,7 +113,7 @@ let key = &target.object.key;
 
 fn ephemeral_container(pod: &Key, container: &str) -> Launch {
     let name = format!("pod/{}", pod.name);
-let target = format!("--target={container}");
+    let target = format!("--target={container}");
     let place = ["kubectl", "debug", "-it", "-n", &pod.namespace, &name];
     let arguments = [
         &place[..],
@@ -129,7 +129,7 @@ fn copy(pod: &Key, container: &str, has_pvc: bool, now: Time) -> Launch {
     let prefix = cut(&pod.name, COPY_PREFIX).trim_end_matches(['-', '.']);
     let copy = format!("{prefix}-debug-{}", now.strftime("%H%M%S"));
     let name = format!("pod/{}", pod.name);
-let copy_to = format!("--copy-to={copy}");
+    let copy_to = format!("--copy-to={copy}");
     let mut arguments = vec!["kubectl", "debug", "-it", "-n", &pod.namespace, &name];
     arguments.extend(["-c", container, &copy_to, "--profile=baseline"]);
     // a ReadWriteOnce volume can be mounted on one node only

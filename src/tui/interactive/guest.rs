@@ -21,7 +21,7 @@ pub(super) fn open(app: &mut App, guest: Guest) {
         _ if guest.template => return app.notify(format!("no shell: {title} is a template")),
         _ => {
             let status = guest.status_label();
-let key = app.keys.key(Act::Change);
+            let key = app.keys.key(Act::Change);
             return app.notify(format!(
                 "no shell: {title} is not running ({status}); press {key} for its actions"
             ));
@@ -40,7 +40,10 @@ let key = app.keys.key(Act::Change);
 
 /// Passes the command on to the gate, unless the user has turned to something else.
 pub(super) fn on_command(app: &mut App, guest: &ObjectRef, command: Result<Vec<String>, String>) {
-    let awaited = app.interactive.awaited_guest.take_if(|awaited| *awaited == *guest);
+    let awaited = app
+        .interactive
+        .awaited_guest
+        .take_if(|awaited| *awaited == *guest);
     if awaited.is_none() {
         return;
     }

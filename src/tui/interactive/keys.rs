@@ -100,7 +100,7 @@ fn enter(app: &mut App, purpose: Purpose, target: &Containers, container: &Text)
         }
         (Purpose::Shell, Some(pod)) => {
             let pod = pod.meta.name();
-let state = target.describe(container);
+            let state = target.describe(container);
             let problem = format!("container {container} of pod {pod} is not running ({state})");
             return suggest_debug(app, &problem);
         }

@@ -102,7 +102,7 @@ fn search(app: &mut App, object: ObjectRef, checked: Option<PlaybookRun>) {
     let guests = states.flat_map(|state| &state.guests).cloned().collect();
     app.notify(format!("reading the playbooks of {} …", guest.title()));
     let id = app.next_id();
-let selected = current(app);
+    let selected = current(app);
     let playbooks = &mut app.interactive.playbooks;
     playbooks.guest = Some(object);
     playbooks.search = Some(Search {
@@ -116,7 +116,12 @@ let selected = current(app);
 
 /// Continues with the playbooks that were found, unless the user has turned to something else.
 pub(super) fn on_found(app: &mut App, id: u64, found: Result<Vec<PlaybookRun>, String>) {
-    let Some(search) = app.interactive.playbooks.search.take_if(|search| search.id == id) else {
+    let Some(search) = app
+        .interactive
+        .playbooks
+        .search
+        .take_if(|search| search.id == id)
+    else {
         return;
     };
     app.notice = None;
@@ -137,7 +142,11 @@ pub(super) fn on_found(app: &mut App, id: u64, found: Result<Vec<PlaybookRun>, S
 fn offer(app: &mut App, runs: Vec<PlaybookRun>) {
     let has_one_host = runs.windows(2).all(|pair| pair[0].entry == pair[1].entry);
     let choices = runs.iter().map(|run| {
-        let label = if has_one_host {run.playbook.clone()} else {format!("{} on {}", run.playbook, run.entry.at)};
+        let label = if has_one_host {
+            run.playbook.clone()
+        } else {
+            format!("{} on {}", run.playbook, run.entry.at)
+        };
         (label, run.selection.clone())
     });
     picker::playbooks(app, choices);
@@ -172,7 +181,11 @@ fn ask(app: &mut App, run: PlaybookRun, is_check: bool) {
 /// Records that a playbook has started with this ID. A check leads to one real run.
 pub(crate) fn on_started(app: &mut App, id: u64, playbook: PlaybookCommand) {
     let playbooks = &mut app.interactive.playbooks;
-    let guest = if playbook.is_check { playbooks.guest.clone() } else { None };
+    let guest = if playbook.is_check {
+        playbooks.guest.clone()
+    } else {
+        None
+    };
     playbooks.check = guest.map(|guest| Check {
         id,
         guest,

@@ -83,7 +83,7 @@ impl Containers {
             Some(ContainerState::Unknown) | None => false,
         };
         let main = &self.spec.containers;
-let init = &self.spec.init_containers;
+        let init = &self.spec.init_containers;
         let main = main.iter().map(|container| container.name.clone());
         let init = init.iter().map(|container| container.name.clone());
         main.chain(init.filter(is_active)).collect()

@@ -234,7 +234,7 @@ fn after_a_shell_that_fails_at_once_debug_brings_its_own() {
     let lines = alternatives(&mut app, SHELL);
     apply(&mut app, Event::ToolFound(lines[0].clone()));
     let status = ExitStatus::from_raw(127 << 8);
-let took = Duration::from_secs(1);
+    let took = Duration::from_secs(1);
     on_reply(&mut app, InteractiveReply::Ended { status, took });
     assert!(notice(&app).ends_with("if the image has no shell, press D to debug it"));
     let lines = alternatives(&mut app, DEBUG);

@@ -30,7 +30,7 @@ fn on_ended(app: &mut App, status: ExitStatus, took: Duration) {
         return;
     };
     let program = launch.program();
-let duration = seconds(took.as_secs());
+    let duration = seconds(took.as_secs());
     let mut notice = vec![if status.success() {
         format!("{program} ended after {duration}")
     } else {
@@ -38,7 +38,11 @@ let duration = seconds(took.as_secs());
     }];
     if launch.container.is_some() {
         let failed_at_once = status.code().is_some_and(|code| code != 0) && took < FAILS_AT_ONCE;
-        app.interactive.without_shell = if failed_at_once { launch.container } else { None };
+        app.interactive.without_shell = if failed_at_once {
+            launch.container
+        } else {
+            None
+        };
         if failed_at_once {
             let key = app.keys.key(Act::Debug);
             notice.push(format!(

@@ -54,8 +54,8 @@ pub(in crate::tui) fn advice(app: &App, key: KeyEvent, bound: Option<Act>) -> Op
     if is_key(key, "ctrl-r") {
         return Some("no need to refresh: the screen updates by itself".into());
     }
-let on_nodes = if is_on("Node") { ON_NODES } else { &[] };
-let mut all = on_nodes.iter().chain(IN_LISTS);
+    let on_nodes = if is_on("Node") { ON_NODES } else { &[] };
+    let mut all = on_nodes.iter().chain(IN_LISTS);
     let (_, acts, purpose) = all.find(|(names, ..)| names.iter().any(|name| is_key(key, name)))?;
     let keys: Option<Vec<&str>> = acts.iter().map(|act| key_here(app, *act)).collect();
     Some(format!("press {} {purpose}", keys?.join(" and then ")))

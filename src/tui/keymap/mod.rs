@@ -96,7 +96,7 @@ impl Keymap {
             let key = changes.get(binding.name).map_or("", String::as_str);
             if let Some(taken) = map.bind(binding, key)? {
                 let taken = taken.to_owned();
-let name = binding.name.to_owned();
+                let name = binding.name.to_owned();
                 return Err(KeyError::Taken(key.into(), taken, name));
             }
         }

@@ -113,8 +113,8 @@ pub(super) static CONTAINERS: TableSpec<PodContainer> = TableSpec {
     ],
     each: |source, _, row| source.containers.iter().for_each(row),
     level: |_, row| {
-    let (_, level) = row.state();
-    level
+        let (_, level) = row.state();
+        level
     },
     cacheable: true,
     worst_first: true,

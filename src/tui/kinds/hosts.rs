@@ -99,7 +99,7 @@ pub(crate) fn pve_level(inventory: &Inventory, profile: &Profile, node: &PveNode
     let memory = used_fraction(node.memory, node.memory_max);
     let of_memory = Level::of(memory, bounds.blade_warning, bounds.blade_critical);
     let state = inventory.installation(&node.host).into_iter();
-    let components = state.flat_map(|it| pve_health::components(it, &node.name, profile));
+    let components = state.flat_map(|state| pve_health::components(state, &node.name, profile));
     let levels = components.filter_map(|component| component.level);
     levels.fold(of_memory.min(Level::Warning), Level::max)
 }
@@ -108,7 +108,7 @@ pub(crate) fn pve_level(inventory: &Inventory, profile: &Profile, node: &PveNode
 #[allow(clippy::cast_precision_loss)] // only a ratio
 pub(crate) fn used_fraction(used: Option<u64>, total: Option<u64>) -> Option<f64> {
     let used = used?;
-let all = total?;
+    let all = total?;
     (all > 0).then(|| used as f64 / all as f64)
 }
 
@@ -241,8 +241,8 @@ pub(super) static HOSTS: TableSpec<Host> = TableSpec {
     ],
     each: |source, _, row| Host::each(source, row),
     level: |source, host| {
-    let (_, level) = state(source, host);
-    level
+        let (_, level) = state(source, host);
+        level
     },
     cacheable: false,
     worst_first: true,
@@ -320,7 +320,9 @@ impl Lines<'_> {
         };
         self.field("updates", updates);
         self.field("processor", &*node.cpu_model);
-        if let Some(cores) = node.cores && let Some(cpu) = node.cpu {
+        if let Some(cores) = node.cores
+            && let Some(cpu) = node.cpu
+        {
             self.field(
                 "cpu",
                 format!("{:.0}% of {cores} threads used", cpu * 100.0),

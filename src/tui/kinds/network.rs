@@ -124,7 +124,7 @@ impl Lines<'_> {
             self.field(format!("port {}", port.name).trim_end(), text);
         }
         let inventory = self.inventory;
-let key = &service.meta.key;
+        let key = &service.meta.key;
         let slices = inventory.endpoint_slices.in_namespace(&key.namespace);
         let own = slices.filter(|slice| {
             slice

@@ -190,9 +190,9 @@ impl Lines<'_> {
         self.head("Status");
         self.columns(&NODES, node);
         let cpu = node.allocatable.cpu();
-let memory = node.allocatable.memory();
+        let memory = node.allocatable.memory();
         let cpu = amount("cpu", cpu);
-let memory = amount("memory", memory);
+        let memory = amount("memory", memory);
         self.field("allocatable", format!("cpu {cpu}, memory {memory}"));
         self.node_history(node);
         self.if_lost(node);

@@ -95,7 +95,11 @@ fn amount(text: &str) -> Option<f64> {
     if !text.starts_with(|c: char| c.is_ascii_digit() || c == '-') {
         return None;
     }
-    if text.ends_with('i') {text.parse().ok().map(Quantity::as_f64)} else {text.parse().ok()}
+    if text.ends_with('i') {
+        text.parse().ok().map(Quantity::as_f64)
+    } else {
+        text.parse().ok()
+    }
 }
 
 /// Returns the level of a row, from the columns that by convention report health.

@@ -26,7 +26,7 @@ pub(super) fn load_cell<'a>(
         return Cell::number("", -1.0);
     };
     let shares = shares(&load);
-let span = age(Some(load.start), source.now);
+    let span = age(Some(load.start), source.now);
     let text = format!("{} {span:>3}", sparkline(shares));
     Cell::number(text, peak(shares).unwrap_or(-1.0))
 }

@@ -37,7 +37,13 @@ pub(crate) fn status_level(vm: &Vm) -> Level {
         _ if vm.conditions.as_slice().holds("Failure") => Level::Critical,
         "Stopped" => Level::Off,
         "" | "Running" | "Starting" | "Stopping" | "Migrating" | "Provisioning"
-        | "WaitingForReceiver" => if vm.is_in_order() && vm.restart_required().is_none() {Level::Ok} else {Level::Warning},
+        | "WaitingForReceiver" => {
+            if vm.is_in_order() && vm.restart_required().is_none() {
+                Level::Ok
+            } else {
+                Level::Warning
+            }
+        }
         "Paused" if vm.is_in_order() => Level::Warning,
         "WaitingForVolumeBinding" | "Terminating" => Level::Warning,
         _ => Level::Critical,
@@ -215,7 +221,7 @@ impl Lines<'_> {
     /// Adds the details of a `VirtualMachineInstanceMigration`.
     pub(crate) fn migration(&mut self, migration: &Migration) {
         let inventory = self.inventory;
-let namespace = migration.meta.namespace();
+        let namespace = migration.meta.namespace();
         let vmi = inventory.vmis.find(namespace, &migration.vmi);
         let vmi = vmi.map(|vmi| &**vmi);
         self.head("Status");

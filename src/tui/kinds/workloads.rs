@@ -112,8 +112,8 @@ pub(super) static JOBS: TableSpec<Job> = TableSpec {
     ],
     each: |source, _, row| source.inventory.jobs.iter().for_each(row),
     level: |_, job| {
-    let (_, level) = job_state(job);
-    level
+        let (_, level) = job_state(job);
+        level
     },
     cacheable: true,
     worst_first: true,

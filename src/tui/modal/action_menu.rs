@@ -159,7 +159,8 @@ impl Menu {
         // a batch only offers actions that mean the same for every object
         let alone = self.objects.len() == 1;
         let chosen = self.cursor.and_then(|at| self.entries.get_mut(at));
-        if alone && let Some(entry) = chosen
+        if alone
+            && let Some(entry) = chosen
             && let Some(operation) = entry.operation()
             && let Some(current) = number(operation)
         {
@@ -190,9 +191,11 @@ impl Menu {
             None => ("enter", "show instructions"),
         });
         let number = chosen.and_then(MenuEntry::operation).and_then(number);
-let mut keys: Vec<_> = enter.into_iter().collect();
-keys.push(("↑↓", "choose"));
-if number.is_some() && self.objects.len() == 1 { keys.push(("← →", "or digits  change the number")); }
+        let mut keys: Vec<_> = enter.into_iter().collect();
+        keys.push(("↑↓", "choose"));
+        if number.is_some() && self.objects.len() == 1 {
+            keys.push(("← →", "or digits  change the number"));
+        }
         keys.push(("esc", "cancel"));
         keys
     }

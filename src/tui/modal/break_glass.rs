@@ -148,7 +148,11 @@ fn smash(app: &mut App, reason: &str) -> Result<(), GlassError> {
 
 /// Says where the glass applies.
 fn place(app: &App) -> String {
-    if app.inventory.has_cluster() {format!("in context {}", app.inventory.identity.context)} else {"on Proxmox VE".into()}
+    if app.inventory.has_cluster() {
+        format!("in context {}", app.inventory.identity.context)
+    } else {
+        "on Proxmox VE".into()
+    }
 }
 
 /// Returns the title and the lines of the reason dialog.

@@ -34,7 +34,7 @@ pub(crate) fn read_then(app: &mut App, objects: Vec<ObjectRef>, then: AfterReadi
         return proceed(app, objects, then, Supplement::default());
     }
     let id = app.next_id();
-let inventory = Box::new(app.inventory.clone());
+    let inventory = Box::new(app.inventory.clone());
     app.outbox
         .push(Job::Supplement(id, inventory, objects.clone()));
     app.modal = Some(Modal::Reading(Box::new(Reading { id, objects, then })));

@@ -87,7 +87,7 @@ fn change_lines(
     width: usize,
 ) -> Vec<Line<'static>> {
     let theme = &app.theme;
-let room = width.saturating_sub(4);
+    let room = width.saturating_sub(4);
     let settled = list.results.iter().find(|result| result.id == intent.id);
     let mark = if settled.is_some() { " ● " } else { " ? " };
     let when = app.localize(&intent.moment());

@@ -41,7 +41,7 @@ impl NoteQueue {
         if plan.tier <= Tier::Nudge {
             return;
         }
-let Some(first) = plan.targets.first() else {
+        let Some(first) = plan.targets.first() else {
             return;
         };
         let more = match plan.targets.len() - 1 {

@@ -35,7 +35,7 @@ impl Note {
     /// Moves to the next or the previous change, and keeps what was typed.
     fn cycle(self, backwards: bool) -> Option<Self> {
         let id = self.id;
-let entry = self.draft.line();
+        let entry = self.draft.line();
         let mut proposals = self.others;
         proposals.insert(0, Proposal { id, entry });
         if backwards {

@@ -16,11 +16,11 @@ pub(crate) fn request_action(app: &mut App, request: ActionRequest) {
         return;
     }
     let inventory = &app.inventory;
-let profile = &app.profile;
+    let profile = &app.profile;
     let objects = &request.objects;
-let resources = &request.resources;
+    let resources = &request.resources;
     let supplement = &request.supplement;
-let action = request.operation;
+    let action = request.operation;
     let planned = match request.snapshot.as_deref() {
         None => plan_change(
             inventory, supplement, profile, action, objects, resources, app.now,

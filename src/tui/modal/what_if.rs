@@ -257,7 +257,11 @@ fn verdict(theme: &Theme, answer: &Answer, room: usize) -> Line<'static> {
     let memory = bytes(answer.each[1].value().unsigned_abs());
     let total = format!("requests {}", answer.consumes());
     let each = format!("   each requests {} CPU, {memory}", answer.each[0]);
-    let summary = if width(&total) + width(&each) + 14 <= room {total + &each} else {total};
+    let summary = if width(&total) + width(&each) + 14 <= room {
+        total + &each
+    } else {
+        total
+    };
     let style = style.add_modifier(ratatui::style::Modifier::BOLD);
     Line::from(vec![
         Span::styled(format!(" {symbol} {:8}", answer.verdict()), style),
@@ -306,7 +310,7 @@ fn node_lines(app: &App, answer: &Answer, room: usize, max_nodes: usize) -> Vec<
     }
     let bounds = [bounds.cluster_warning, bounds.cluster_critical];
     let before = &answer.before;
-let after = &answer.after;
+    let after = &answer.after;
     let shares = [
         change_bar(theme, cells, [&before.cpu, &after.cpu], bounds),
         change_bar(theme, cells, [&before.memory, &after.memory], bounds),
@@ -355,11 +359,11 @@ fn change_bar(
     [warning, critical]: [f64; 2],
 ) -> Vec<Span<'static>> {
     let now = before.requested_share();
-let then = after.requested_share();
+    let then = after.requested_share();
     let cells = u16::try_from(cells).unwrap_or(4);
     let mut spans = bar(theme, cells, then, now, warning);
     let from = percent(now);
-let to = percent(then);
+    let to = percent(then);
     let figures = if from == to {
         to.trim().to_owned()
     } else {

@@ -126,7 +126,11 @@ pub(super) fn pane(app: &App, width: u16, mut free_rows: usize) -> Pane {
 /// that they deploy to, so the selected namespace matters only if there are none.
 pub(in crate::tui) fn shown_freshness(app: &App, is_empty: bool) -> Freshness {
     let whole = freshness(&app.inventory);
-    if is_empty && whole == *app.inventory.freshness(Kind::App) {namespace::freshness(app, Kind::App)} else {whole}
+    if is_empty && whole == *app.inventory.freshness(Kind::App) {
+        namespace::freshness(app, Kind::App)
+    } else {
+        whole
+    }
 }
 
 /// Returns the freshness of the applications: that of the worst configured instance or, if there is
@@ -216,7 +220,7 @@ fn lines_of(
     let text = explanation(app, application, &object);
     let (beside, below) = if cells(&text) > rest && free_rows > 0 {
         let indent = " ".repeat(INDENT);
-let rows = free_rows.min(MAX_LINES);
+        let rows = free_rows.min(MAX_LINES);
         let below = hanging(&indent, &clean(&text), app.theme.dim(), width, rows);
         (String::new(), below.map(PaneLine::plain).collect())
     } else {

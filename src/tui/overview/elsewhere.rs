@@ -28,8 +28,10 @@ impl Elsewhere {
     /// Returns `None` if no namespace is selected, or the others are known to have no incident.
     pub(in crate::tui) fn of(app: &App) -> Option<Self> {
         let inventory = &app.inventory;
-        if !inventory.has_cluster() { return None; }
-let namespace = app.namespace.as_deref()?;
+        if !inventory.has_cluster() {
+            return None;
+        }
+        let namespace = app.namespace.as_deref()?;
         let mut found = Self {
             count: 0,
             worst: None,
@@ -56,7 +58,11 @@ let namespace = app.namespace.as_deref()?;
 
     /// Returns the count for the header.
     pub(in crate::tui) fn label(&self, theme: &Theme, long: bool) -> (String, Style) {
-        let place = if long {"in other namespaces"} else {"elsewhere"};
+        let place = if long {
+            "in other namespaces"
+        } else {
+            "elsewhere"
+        };
         let text = format!("{} {place}", self.figure());
         match self.worst.map(|level| theme.symbol(level)) {
             Some((symbol, style)) => (format!("{symbol} {text}"), style),

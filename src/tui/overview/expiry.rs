@@ -27,7 +27,9 @@ pub(super) fn lines(app: &App, width: usize) -> Vec<PaneLine> {
                 .duration_since(app.now)
                 .as_hours()
                 / 24;
-            (1..SOON_DAYS).contains(&days).then(|| (days, &certificate.meta.key))
+            (1..SOON_DAYS)
+                .contains(&days)
+                .then(|| (days, &certificate.meta.key))
         })
         .collect();
     soon.sort();

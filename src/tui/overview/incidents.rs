@@ -121,7 +121,11 @@ fn incidents_in<'a>(
     namespace: Option<&'a str>,
 ) -> impl Iterator<Item = &'a Incident> {
     let all = survey.incidents.iter();
-    let snoozed: Vec<&str> = app.incidents.snoozed(app.now).map(|episode| &*episode.id).collect();
+    let snoozed: Vec<&str> = app
+        .incidents
+        .snoozed(app.now)
+        .map(|episode| &*episode.id)
+        .collect();
     all.filter(move |incident| concerns(incident, namespace) && !snoozed.contains(&&*incident.id))
 }
 
@@ -260,7 +264,11 @@ fn incident_lines(
             level(incident),
             &format!(
                 "{}{}",
-                if app.incidents.episode(incident).is_some_and(|episode| episode.new) {
+                if app
+                    .incidents
+                    .episode(incident)
+                    .is_some_and(|episode| episode.new)
+                {
                     "NEW "
                 } else {
                     ""
@@ -416,7 +424,11 @@ fn details(app: &App, survey: &Scan, incident: &Incident, size: (usize, usize)) 
 
 /// Puts the number of alerts that joined an incident before a text.
 fn with_alert_count(app: &App, incident: &Incident, text: String) -> String {
-    let alerts = if incident.is_alert() { None } else { app.derived.alerts.as_ref() };
+    let alerts = if incident.is_alert() {
+        None
+    } else {
+        app.derived.alerts.as_ref()
+    };
     let count = alerts.map_or(0, |alerts| alerts.of(incident).count());
     let counted = domain::counted(count, "alert");
     match count {
@@ -490,7 +502,11 @@ pub(in crate::tui) fn incomplete(app: &App) -> Option<String> {
     };
     let is_loading =
         record.dump_gap.is_none() && record.unanswered.iter().all(Unanswered::is_pending);
-    Some(if is_loading {format!("◌ Waiting for {}.", clean(&record.names()))} else {format!("? Not checked in full: {}.", clean(&summary))})
+    Some(if is_loading {
+        format!("◌ Waiting for {}.", clean(&record.names()))
+    } else {
+        format!("? Not checked in full: {}.", clean(&summary))
+    })
 }
 
 /// Returns the text of an empty pane. It says "no incidents" only if every source was read.

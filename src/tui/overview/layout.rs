@@ -95,7 +95,7 @@ fn column(frame: &mut Frame<'_>, area: Rect, app: &App, rows: Vec<Vec<usize>>) -
     });
     let heights = heights(&Vec::from_iter(needs), area.height);
     let mut y = area.y;
-let mut drawn = PaneAreas::new();
+    let mut drawn = PaneAreas::new();
     for (row, height) in rows.into_iter().zip(heights) {
         for (number, place, mut pane) in row {
             let place = Rect { y, height, ..place };
@@ -110,7 +110,7 @@ let mut drawn = PaneAreas::new();
 fn request(app: &App, number: usize, pane: &Pane, width: u16) -> HeightRequest {
     let count = |lines: usize| u16::try_from(lines).unwrap_or(u16::MAX).min(1000);
     let rows = preferred_height(pane, width);
-let spare = count(pane.spare);
+    let spare = count(pane.spare);
     let cut = count(
         pane.lines
             .iter()
@@ -156,7 +156,7 @@ fn expand(app: &App, number: usize, pane: &mut Pane, room: Rect) {
     let rows = usize::from(room.height.saturating_sub(2));
     let free_rows = rows.saturating_sub(pane.lines.len() - pane.spare);
     let width = inside(&room);
-let limit = object_limit(app, number, room.height);
+    let limit = object_limit(app, number, room.height);
     match number {
         // the history is shown for all nodes or for none
         NODES => pane.settle_spare(free_rows),

@@ -24,7 +24,7 @@ const MAX_ROWS: usize = 8;
 
 pub(super) fn paused(app: &App, width: usize) -> Vec<PaneLine> {
     let theme = &app.theme;
-let key = app.keys.key(Act::Restore);
+    let key = app.keys.key(Act::Restore);
     let hint = if key.is_empty() || app.glass.seal().is_some() {
         String::new()
     } else {
@@ -47,7 +47,7 @@ let key = app.keys.key(Act::Restore);
 
 pub(super) fn lines(app: &App, width: usize) -> Vec<PaneLine> {
     let theme = &app.theme;
-let log = &app.incidents.log;
+    let log = &app.incidents.log;
     let line = |mark, text: &str, remark: &str, object| {
         PaneLine::about(
             row(theme, mark, Span::styled(text, theme.dim()), remark, width),
@@ -55,7 +55,8 @@ let log = &app.incidents.log;
         )
     };
     let is_shown = |episode: &&Episode| {
-        episode.objects()
+        episode
+            .objects()
             .iter()
             .any(|object| app.shows_namespace(&object.key.namespace))
     };

@@ -94,7 +94,9 @@ fn hosts(app: &App, width: u16) -> Vec<PaneLine> {
             lines.push(host_line(app, state, node, width));
             let components = pve_health::components(state, &node.name, &app.profile);
             let faulty = components.iter();
-            for component in faulty.filter(|component| component.is_faulty() && !component.shows_in_storage) {
+            for component in
+                faulty.filter(|component| component.is_faulty() && !component.shows_in_storage)
+            {
                 let text = format!("{}: {}", component.title(), component.state);
                 let level = component.level.unwrap_or_default();
                 lines.push(problem_line(app, level, &text, width));
@@ -166,7 +168,7 @@ fn host_line(app: &App, state: &PveState, node: &PveNode, width: u16) -> PaneLin
 /// Renders the usage of one host resource, with a bar `cells` wide.
 fn share(app: &App, label: &str, share: Option<f64>, cells: usize) -> Vec<Span<'static>> {
     let theme = &app.theme;
-let bounds = &app.profile.thresholds;
+    let bounds = &app.profile.thresholds;
     let cells = u16::try_from(cells).unwrap_or_default();
     let mut spans = vec![Span::styled(format!("{label} "), theme.dim())];
     spans.extend(bar(theme, cells, share, share, bounds.blade_warning));
@@ -227,7 +229,7 @@ fn line(
 ) -> PaneLine {
     let theme = &app.theme;
     let level = guest_level(state, guest);
-let host = &guest.host;
+    let host = &guest.host;
     let (symbol, style) = theme.symbol(level);
     let memory = guest.memory_max.map_or_else(|| "-".into(), bytes);
     let cores = guest

@@ -53,7 +53,7 @@ fn commits(app: &App) -> Vec<(&Text, SyncedCommit<'_>)> {
             if id.is_empty() {
                 continue;
             }
-let Some(at) = at else {
+            let Some(at) = at else {
                 continue;
             };
             let commit = all.entry(id).or_insert(SyncedCommit {

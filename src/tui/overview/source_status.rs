@@ -60,7 +60,7 @@ pub(in crate::tui) fn cluster(app: &App, width: u16) -> Vec<Line<'static>> {
     if !has_rows {
         return Vec::new();
     }
-let Some(status) = status else {
+    let Some(status) = status else {
         return Vec::new();
     };
     let found = problems(SourceId::Kube.word(), status, None, app.now);
@@ -95,7 +95,11 @@ fn skipped_files(app: &App, summary: &DumpSummary, width: u16) -> Vec<Line<'stat
     let Some(gap) = summary.gap() else {
         return Vec::new();
     };
-    let rest = if summary.skipped.len() > MAX_SKIPPED {" (quit to see the full list)"} else {""};
+    let rest = if summary.skipped.len() > MAX_SKIPPED {
+        " (quit to see the full list)"
+    } else {
+        ""
+    };
     let heading = format!("Incomplete: {gap}{rest}. {}", summary.read_line());
     let mut lines = problem_lines(app, "⊘", &heading, width, 1);
     let rows = if summary.skipped.len() == 1 {
@@ -131,7 +135,11 @@ pub(in crate::tui) fn lines(app: &App, filter: SourceFilter, width: u16) -> Vec<
     let mut out = Vec::new();
     for (id, status) in app.inventory.sources.iter() {
         let Some(name) = filter(id) else { continue };
-        let state = if proxmox(id).is_some() { app.inventory.proxmox.get(name) } else { None };
+        let state = if proxmox(id).is_some() {
+            app.inventory.proxmox.get(name)
+        } else {
+            None
+        };
         for (symbol, message) in problems(name, status, state.map(|state| &**state), app.now) {
             out.extend(problem_lines(app, symbol, &message, width, MAX_ROWS));
         }

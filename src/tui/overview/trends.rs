@@ -40,10 +40,10 @@ pub(super) fn sparklines(
     }
     let dim = app.theme.dim();
     let mut has_history = false;
-let mut lines = vec![PaneLine::plain(Line::styled(
-            format!("{}usage and peak", " ".repeat(indent)),
-            dim,
-        ))];
+    let mut lines = vec![PaneLine::plain(Line::styled(
+        format!("{}usage and peak", " ".repeat(indent)),
+        dim,
+    ))];
     for capacity in &app.derived.totals.nodes {
         let name = pad(&name(capacity), indent - INDENT, false);
         let mut spans = vec![Span::styled(format!("   {name}"), dim)];
@@ -105,7 +105,7 @@ pub(super) fn forecast_brief(app: &App) -> Option<Span<'static>> {
 
 pub(super) fn forecast_line(app: &App, forecast: &FillForecast, width: usize) -> PaneLine {
     let theme = &app.theme;
-let bounds = &app.profile.thresholds;
+    let bounds = &app.profile.thresholds;
     let (name, measured) = match &forecast.store {
         Store::Claim(key) => (key.to_string(), app.inventory.volume_usage.get(key)),
         pool => (pool.to_string(), None),

@@ -15,7 +15,7 @@ const MAX_ROWS: usize = 2;
 /// Renders each upgrade as a line that can be selected, and then what was not checked.
 pub(super) fn lines(app: &App, upgrades: &Upgrades, width: u16) -> Vec<PaneLine> {
     let theme = &app.theme;
-let width = usize::from(width);
+    let width = usize::from(width);
     let mut lines = Vec::new();
     for upgrade in &upgrades.pending {
         let left = vec![

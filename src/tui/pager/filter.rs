@@ -27,7 +27,7 @@ impl Terms {
     /// first such error is returned too.
     pub(super) fn parse(text: &str, finds_json_fields: bool) -> (Self, Option<PatternError>) {
         let mut terms = Vec::new();
-let mut error = None;
+        let mut error = None;
         let mut rest = text.trim_start();
         while !rest.is_empty() {
             let excluded = rest.strip_prefix('!');
@@ -37,7 +37,11 @@ let mut error = None;
                 continue;
             }
             let literal = || Pattern::literal(word, finds_json_fields);
-            let pattern = if is_quoted {literal()} else {Pattern::expression(word, finds_json_fields)};
+            let pattern = if is_quoted {
+                literal()
+            } else {
+                Pattern::expression(word, finds_json_fields)
+            };
             let pattern = pattern.or_else(|err| {
                 error.get_or_insert(err);
                 literal()
@@ -107,7 +111,7 @@ impl TextView {
         change(&mut self.filter);
         let place_of = |at: usize| self.lines.get(at).map(Entry::place);
         let top = place_of(self.offset);
-let current = self.current.and_then(place_of);
+        let current = self.current.and_then(place_of);
         let mut shown = std::mem::take(&mut self.lines);
         let mut hidden = std::mem::take(&mut self.hidden);
         while let Some(mut line) = older(&mut shown, &mut hidden).pop_front() {

@@ -41,7 +41,7 @@ fn top_log(stack: &mut [Screen]) -> Option<&mut TextView> {
 /// Handles an action on a log. Returns `false` if it has its usual meaning.
 pub(crate) fn perform(app: &mut App, act: Act) -> bool {
     let now = app.now;
-let log_time = app.local(app.log_time());
+    let log_time = app.local(app.log_time());
     let Some(view) = top_log(&mut app.stack) else {
         return false;
     };
@@ -100,7 +100,7 @@ pub(crate) fn on_edit(app: &mut App, kind: LogInput, text: &str) {
     if kind != LogInput::Filter {
         return;
     }
-let Some(view) = top_log(&mut app.stack) else {
+    let Some(view) = top_log(&mut app.stack) else {
         return;
     };
     match Terms::parse(text, view.pods().is_some()) {

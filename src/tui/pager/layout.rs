@@ -40,7 +40,7 @@ impl TextView {
             return self.formatted(line).map_or(1, |texts| texts.len());
         }
         let texts = self.styled(line);
-let width = self.text_width();
+        let width = self.text_width();
         texts.iter().map(|styled| rows(&styled.text, width)).sum()
     }
 
@@ -79,7 +79,9 @@ let width = self.text_width();
     ) -> Vec<(String, Tone)> {
         let mut parts = Vec::new();
         let (pod, container) = self.mark_widths();
-        if pod + container > 0 && let Some(source) = line.source.as_ref() {
+        if pod + container > 0
+            && let Some(source) = line.source.as_ref()
+        {
             let name = container.saturating_sub(usize::from(pod > 0));
             let name = pad(&fit_middle(&source.container, name), name, false);
             parts.push((
@@ -89,7 +91,11 @@ let width = self.text_width();
             parts.push((pad(&name, container, true) + " │ ", Tone::Dim));
         }
         if self.time_width() > 0 {
-            let time = if is_first_row { line.stamp.time() } else { None };
+            let time = if is_first_row {
+                line.stamp.time()
+            } else {
+                None
+            };
             let local = |time| zone.to_datetime(time).strftime("%F %T%.3f").to_string();
             let time = time.map(local).unwrap_or_default();
             parts.push((pad(&time, TIME_WIDTH, false), Tone::Dim));

@@ -88,7 +88,8 @@ impl Pattern {
     pub(super) fn matches(&self, line: &Entry) -> bool {
         // a part of a mark, such as the name of the workload, would match every line
         let source = line.source.as_ref();
-        source.is_some_and(|source| source.mark == self.lowercase) || self.regex.is_match(&line.text)
+        source.is_some_and(|source| source.mark == self.lowercase)
+            || self.regex.is_match(&line.text)
     }
 
     pub(in crate::tui) fn is_match(&self, text: &str) -> bool {

@@ -20,7 +20,7 @@ impl TextView {
         }
         self.settle(page);
         let from = (self.offset, self.hidden_rows);
-let end = self.end_position(page);
+        let end = self.end_position(page);
         let to = match by {
             isize::MIN => (0, 0),
             isize::MAX => end,

@@ -26,7 +26,9 @@ impl Search {
     }
 
     pub(super) fn matches(&self, line: &Entry) -> bool {
-        self.pattern.as_ref().is_some_and(|pattern| pattern.matches(line))
+        self.pattern
+            .as_ref()
+            .is_some_and(|pattern| pattern.matches(line))
     }
 }
 

@@ -143,7 +143,7 @@ impl TextView {
     /// searched. The screen stays on its lines.
     pub(super) fn merge(&mut self, added: Vec<Entry>) {
         let mut shown = Vec::new();
-let mut hidden = Vec::new();
+        let mut hidden = Vec::new();
         for mut entry in added {
             entry.serial = self.received;
             self.received += 1;

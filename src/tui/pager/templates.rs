@@ -52,7 +52,10 @@ impl TemplateList {
             texts.next().unwrap_or_else(|| line.to_owned())
         };
         let catalog = TemplateCatalog::of(&text, MAX_TEMPLATES, &display);
-        let last_lines = catalog.listed.iter().filter_map(|template| lines.get(template.last));
+        let last_lines = catalog
+            .listed
+            .iter()
+            .filter_map(|template| lines.get(template.last));
         Self {
             last_lines: last_lines.map(|line| (line.tone, line.stamp)).collect(),
             catalog: Arc::new(catalog),
@@ -82,13 +85,17 @@ impl TemplateList {
     /// Returns a label such as `12 patterns in 840 lines`.
     pub(super) fn label(&self) -> String {
         let listed = self.catalog.listed.len();
-let total = self.catalog.total;
+        let total = self.catalog.total;
         let all = format!(
             "{} in {}",
             counted(total, "pattern"),
             counted(self.lines, "line")
         );
-        if listed < total {format!("top {listed} of {all}")} else {all}
+        if listed < total {
+            format!("top {listed} of {all}")
+        } else {
+            all
+        }
     }
 
     /// Draws the list, scrolled to its cursor and `sideways` characters to the right.
@@ -140,7 +147,11 @@ impl TextView {
             let is_member = |line: &&Entry| chosen.catalog.id_of(&line.text) == Some(chosen.id);
             let member = self.lines.iter().find(is_member);
             let id = member.and_then(|line| list.catalog.id_of(&line.text));
-            let at = list.catalog.listed.iter().position(|template| Some(template.id) == id);
+            let at = list
+                .catalog
+                .listed
+                .iter()
+                .position(|template| Some(template.id) == id);
             list.cursor = at.unwrap_or_default();
         }
         list.offset = self.templates.as_ref().map_or(0, |old| old.offset);
@@ -152,7 +163,8 @@ impl TextView {
         let is_due = self.templates.as_ref().is_some_and(|list| {
             let waited = now.duration_since(list.counted_at).as_secs();
             list.version != (self.received, self.lines.len())
-                && usize::try_from(waited).is_ok_and(|waited| waited >= list.lines / LINES_PER_SECOND)
+                && usize::try_from(waited)
+                    .is_ok_and(|waited| waited >= list.lines / LINES_PER_SECOND)
         });
         if is_due {
             self.list_templates(now);

@@ -70,7 +70,9 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, view: &mut Text
     }
     let (y, drawn) = draw_lines(frame, body, app, view);
     draw_remaining(frame, inner, app, view, view.lines.len() - drawn);
-    if y < body.bottom() && let Some(reason) = view.end.as_ref() {
+    if y < body.bottom()
+        && let Some(reason) = view.end.as_ref()
+    {
         let text = format!("[{}]", clean(reason));
         frame.render_widget(
             Line::styled(text, app.theme.dim()),
@@ -86,7 +88,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, view: &mut Text
 /// Shows on the bottom border what the log is limited to.
 fn draw_limits(frame: &mut Frame<'_>, inner: Rect, app: &App, view: &TextView) {
     let filter = &view.filter;
-let range = view.log.as_ref().and_then(|log| log.range);
+    let range = view.log.as_ref().and_then(|log| log.range);
     let terms = Some(&filter.terms.text).filter(|text| !text.is_empty());
     let limits = [
         range.map(|range| range.label(&app.local(app.log_time()))),
@@ -130,7 +132,7 @@ fn empty_text(app: &App, view: &TextView) -> String {
 /// of text lines on or above the screen.
 fn draw_lines(frame: &mut Frame<'_>, inner: Rect, app: &App, view: &TextView) -> (u16, usize) {
     let mut y = inner.y;
-let mut hidden = view.hidden_rows;
+    let mut hidden = view.hidden_rows;
     for (at, line) in view.lines.iter().enumerate().skip(view.offset) {
         let texts = view.styled(line);
         let marks: Vec<_> = texts.iter().map(|text| marks(view, &text.text)).collect();
@@ -208,7 +210,9 @@ fn state(view: &TextView) -> String {
         });
         let mut names = log.containers.iter();
         let shown = names.position(|name| Some(name) == log.container.as_ref());
-        if log.containers.len() > 1 && let Some(at) = shown {
+        if log.containers.len() > 1
+            && let Some(at) = shown
+        {
             parts.push(format!("container {} of {}", at + 1, log.containers.len()));
         }
         parts.extend(log.raw.then(|| "raw".into()));
@@ -224,7 +228,7 @@ fn state(view: &TextView) -> String {
 /// Returns the part of a text that each of its rows shows: several if it is wrapped.
 fn row_ranges<'a>(view: &'a TextView, text: &'a str) -> impl Iterator<Item = Range<usize>> + 'a {
     let shown: fn(&str, usize) -> &str = if view.wrap { row } else { cut };
-let width = view.text_width();
+    let width = view.text_width();
     let range_at = move |from: usize| from..from + shown(&text[from..], width).len();
     let first = text.char_indices().nth(view.sideways);
     let first = range_at(first.map_or(text.len(), |(at, _)| at));
@@ -298,7 +302,7 @@ fn piece(
     let mut spans = Vec::new();
     for (part, style) in parts {
         let start = part.start.max(piece.start);
-let end = part.end.min(piece.end);
+        let end = part.end.min(piece.end);
         let Some(inside) = text.get(start..end).filter(|inside| !inside.is_empty()) else {
             continue;
         };
@@ -337,7 +341,7 @@ fn yaml_parts(theme: &Theme, text: &str) -> Vec<(Range<usize>, Style)> {
 fn key_of(text: &str) -> Option<usize> {
     let end = match text.find(": ") {
         Some(end) => end,
-None => text.strip_suffix(':')?.len(),
+        None => text.strip_suffix(':')?.len(),
     };
     let quoted = text.starts_with(['"', '\'']);
     (quoted || !text[..end].contains(' ')).then_some(end)

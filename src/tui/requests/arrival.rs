@@ -22,7 +22,7 @@ pub(crate) fn on_arrival(app: &mut App, arrival: Arrival) {
     };
     let (submission, ticket) = arrival.accept();
     let id = app.next_id();
-let client = submission.origin.client_name();
+    let client = submission.origin.client_name();
     tracing::info!(client, "change requested");
     app.requests.all.push(PendingRequest {
         id,
@@ -40,7 +40,7 @@ let client = submission.origin.client_name();
 fn mismatch(app: &App, origin: &Origin) -> Option<String> {
     let identity = &app.inventory.identity;
     let context = &*identity.context;
-let wanted = &origin.context;
+    let wanted = &origin.context;
     let is_alias = origin.aliases.iter().any(|alias| alias == context);
     if !context.is_empty() && context != wanted && !is_alias {
         return Some(format!(
@@ -60,7 +60,9 @@ let wanted = &origin.context;
 /// Resolves a change, or returns the reason why it is refused.
 fn admit(app: &App, change: &RequestedChange) -> Result<ResolvedChange, String> {
     let pending = app.requests.all.iter();
-    let pending: Vec<_> = pending.filter(|request| !request.ticket.has_lapsed()).collect();
+    let pending: Vec<_> = pending
+        .filter(|request| !request.ticket.has_lapsed())
+        .collect();
     if pending.len() >= MAX_REQUESTS {
         return Err(format!(
             "the console already has {MAX_REQUESTS} requests: wait for their outcomes"

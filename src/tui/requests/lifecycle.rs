@@ -134,7 +134,8 @@ pub(crate) fn settle(app: &mut App) {
             on_lapse(app, &request);
             continue;
         }
-        if let Stage::Open = request.stage && let Some(Modal::Confirm(dialog)) = &app.modal
+        if let Stage::Open = request.stage
+            && let Some(Modal::Confirm(dialog)) = &app.modal
             && let DryRun::Refused(reason) = &dialog.change.summary().dry_run
         {
             request.objection = Some(reason.clone());

@@ -105,7 +105,7 @@ impl Arguments {
 /// Splits a line as a shell does, but a `/filter` keeps its quotes and backslashes.
 fn split(line: &str) -> Option<Vec<String>> {
     let mut quote = None;
-let mut is_escaped = false;
+    let mut is_escaped = false;
     let ends_word = |next: char| {
         match (next, quote) {
             _ if is_escaped => is_escaped = false,
@@ -129,8 +129,9 @@ let mut is_escaped = false;
 
 /// Whether a word starts with the key of a label and `=` or `!=`.
 fn is_label(word: &str) -> bool {
-    let after_key =
-        word.trim_start_matches(|character: char| character.is_ascii_alphanumeric() || "-_./".contains(character));
+    let after_key = word.trim_start_matches(|character: char| {
+        character.is_ascii_alphanumeric() || "-_./".contains(character)
+    });
     word.starts_with(|character: char| character.is_ascii_alphanumeric())
         && (after_key.starts_with('=') || after_key.starts_with("!="))
 }

@@ -33,7 +33,7 @@ pub(crate) fn forbidden(resource: &Resource) -> Option<String> {
         None => "Request that permission.".into(),
     };
     let verb = &denial.verb;
-let resource = &denial.resource;
+    let resource = &denial.resource;
     let text = format!("⊘ Forbidden: cannot {verb} {resource} {place}. {advice}");
     Some(clean(&text).into_owned())
 }
@@ -56,8 +56,9 @@ pub(crate) fn warning(resource: &Resource) -> Option<String> {
 /// Returns the mark for the title of a table that is current without being watched.
 pub(crate) fn polling_mark(resource: &Resource) -> Option<String> {
     let table = &resource.table;
-    if !table.freshness.is_complete() { return None; }
-let seconds = table
-        .poll_seconds?;
+    if !table.freshness.is_complete() {
+        return None;
+    }
+    let seconds = table.poll_seconds?;
     Some(format!("listed every {seconds} s"))
 }

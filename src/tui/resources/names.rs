@@ -46,7 +46,10 @@ pub(super) fn expand<'a>(app: &App, name: &'a str) -> &'a str {
         }
         _ => in_dump(app, name).is_none(),
     };
-match aliases::table(name) { Some(table) if is_free() => table, _ => name, }
+    match aliases::table(name) {
+        Some(table) if is_free() => table,
+        _ => name,
+    }
 }
 
 /// Whether a kind of the cluster or the dump has this name.

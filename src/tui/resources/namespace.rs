@@ -51,8 +51,12 @@ pub(super) fn follow(app: &mut App) {
 /// Returns the freshness of a kind in the selected namespace, or in all if none is selected.
 pub(crate) fn freshness(app: &App, kind: Kind) -> Freshness {
     let whole = app.inventory.freshness(kind);
-    let selected = if kind.resource().namespaced { app.namespace.as_deref() } else { None };
-let Some(selected) = selected else {
+    let selected = if kind.resource().namespaced {
+        app.namespace.as_deref()
+    } else {
+        None
+    };
+    let Some(selected) = selected else {
         return match whole {
             // the denial may be that of a namespace that was selected before
             Freshness::Forbidden(denial) => Freshness::Forbidden(Denial {
@@ -69,13 +73,17 @@ let Some(selected) = selected else {
         Freshness::Partial(_, denial) | Freshness::Forbidden(denial) => {
             // a denial of anything else, such as discovery, keeps the watch from starting
             let is_tried = is_requested && *denial.resource == *kind.plural_group();
-            if is_tried && *denial.namespace != *selected {Freshness::Waiting} else {Freshness::Forbidden(denial.clone())}
+            if is_tried && *denial.namespace != *selected {
+                Freshness::Waiting
+            } else {
+                Freshness::Forbidden(denial.clone())
+            }
         }
         Freshness::Stale { why, retry, .. }
             if app.inventory.why_not_read(kind, selected).is_some() =>
         {
             let why = why.clone();
-let retry = *retry;
+            let retry = *retry;
             Freshness::Unreachable { why, retry }
         }
         other => other.clone(),

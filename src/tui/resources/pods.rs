@@ -60,7 +60,7 @@ pub(crate) fn runs_pods(inventory: &Inventory, object: &ObjectRef) -> bool {
 /// Returns the pods that the objects are, control, select or are mounted by, in any order.
 pub(crate) fn pods_of(inventory: &Inventory, objects: &[ObjectRef]) -> Vec<Arc<Pod>> {
     let mut pods = Vec::new();
-let mut owners = BTreeSet::new();
+    let mut owners = BTreeSet::new();
     for object in objects {
         let nearby = inventory.pods.in_namespace(&object.key.namespace);
         match inventory.object(object) {

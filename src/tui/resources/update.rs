@@ -61,7 +61,7 @@ fn server_resource(screen: &mut Screen) -> Option<&mut Resource> {
 
 fn start_watch(app: &mut App, at: usize) {
     let id = app.next_id();
-let alternatives = alternatives(app);
+    let alternatives = alternatives(app);
     let Some(Screen::Table(table)) = app.stack.get_mut(at) else {
         return;
     };

@@ -56,7 +56,11 @@ fn key_lines(app: &App, dialog: &RevealDialog, room: usize, visible: usize) -> V
     let offset = (dialog.cursor + 1).saturating_sub(visible);
     let names = dialog.names().iter().enumerate().skip(offset).take(visible);
     let lines = names.map(|(at, name)| {
-        let (mark, style) = if at == dialog.cursor {('▶', app.theme.selected())} else {(' ', app.theme.text())};
+        let (mark, style) = if at == dialog.cursor {
+            ('▶', app.theme.selected())
+        } else {
+            (' ', app.theme.text())
+        };
         Line::styled(pad(&format!(" {mark} {name}"), room, false), style)
     });
     let keys = counted(dialog.names().len(), "key");
@@ -121,7 +125,7 @@ fn rows(text: &str, width: usize) -> Vec<Range<usize>> {
     // each byte keeps its place, and a symbol takes one cell
     let text = text.replace(['\t', '\r'], " ");
     let mut rows = Vec::new();
-let mut from = 0;
+    let mut from = 0;
     for line in text.split_terminator('\n') {
         let end = from + line.len();
         loop {

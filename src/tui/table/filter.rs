@@ -67,13 +67,15 @@ impl Filter {
             let mut passes =
                 |row: &u32| matches(term, index, *row, table, cache) != term.is_exclusion;
             // literal matches take priority; match fuzzily only if there are none
-if let Some(word) = term.fuzzy_word() && !rows.iter().any(&mut passes) {
-let fuzzy = FuzzyWord::new(word);
-fuzzy.keep(index, rows, table, cache);
-self.fuzzy.push(fuzzy);
-} else {
-rows.retain(passes);
-}
+            if let Some(word) = term.fuzzy_word()
+                && !rows.iter().any(&mut passes)
+            {
+                let fuzzy = FuzzyWord::new(word);
+                fuzzy.keep(index, rows, table, cache);
+                self.fuzzy.push(fuzzy);
+            } else {
+                rows.retain(passes);
+            }
         }
     }
 
@@ -103,9 +105,11 @@ rows.retain(passes);
             Test::Column(at, needle) if *at == column => needle.marks(text),
             _ => Vec::new(),
         });
-let mut marks: Vec<_> = literal.collect();
-if searched && columns[column].names { marks.extend(self.fuzzy.iter().flat_map(|word| word.marks(text))); }
-marks
+        let mut marks: Vec<_> = literal.collect();
+        if searched && columns[column].names {
+            marks.extend(self.fuzzy.iter().flat_map(|word| word.marks(text)));
+        }
+        marks
     }
 }
 
@@ -118,7 +122,7 @@ fn matches(
     cache: &mut FilterCache,
 ) -> bool {
     let results = &mut cache.results[row as usize];
-let cells = table.cells;
+    let cells = table.cells;
     match &term.test {
         Test::Labels(selector) => results.get_or_test(own_bit(index), || {
             cells
@@ -163,7 +167,7 @@ impl FuzzyWord {
         cache: &mut FilterCache,
     ) {
         let mut matcher = Matcher::new(Config::DEFAULT);
-let mut buffer = Vec::new();
+        let mut buffer = Vec::new();
         let Searched { columns, cells, .. } = *table;
         rows.retain(|row| {
             cache.results[*row as usize].get_or_test(fuzzy_bit(index), || {
@@ -183,7 +187,7 @@ let mut buffer = Vec::new();
     fn marks(&self, text: &str) -> Vec<Range<usize>> {
         let mut matcher = Matcher::new(Config::DEFAULT);
         let mut buffer = Vec::new();
-let mut indices = Vec::new();
+        let mut indices = Vec::new();
         let name = Utf32Str::new(text, &mut buffer);
         let score = self.pattern.indices(name, &mut matcher, &mut indices);
         if !text.is_ascii() || score < Some(self.min_score) {

@@ -20,7 +20,11 @@ impl TableScreen {
     /// of the batch. If they are all marked already, clears the marks.
     pub(super) fn mark_all(&mut self) {
         let shown = self.objects(0..self.len());
-        self.marked = if shown == self.marked {BTreeSet::new()} else {shown};
+        self.marked = if shown == self.marked {
+            BTreeSet::new()
+        } else {
+            shown
+        };
     }
 
     /// Marks the rows from the nearest mark above the cursor, or else below it, to the cursor.

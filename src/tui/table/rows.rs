@@ -122,7 +122,7 @@ impl<T> List<T> {
     /// Replaces the objects that have changed, and returns the difference.
     fn reload(&mut self, source: &TableData<'_>, removed: Option<&mut Vec<ObjectRef>>) -> Diff {
         let spec = self.spec;
-let old = &self.objects;
+        let old = &self.objects;
         let (diff, added) = Diff::between(old, spec.cacheable, |row| {
             (spec.each)(source, self.view, row)
         });
@@ -149,7 +149,13 @@ let old = &self.objects;
             object: (self.spec.accessors.object)(object),
             level: self.levels[row],
             cells: (0..)
-                .map_while(|at| if hidden.contains(&at) {Some(Cell::text(""))} else {self.fields.cell(source, object, at)})
+                .map_while(|at| {
+                    if hidden.contains(&at) {
+                        Some(Cell::text(""))
+                    } else {
+                        self.fields.cell(source, object, at)
+                    }
+                })
                 .collect(),
         }
     }
@@ -190,8 +196,8 @@ impl<T: Send + Sync> Listing for List<T> {
     ) {
         let diff = self.reload(source, removed);
         let spec = self.spec;
-let objects = &self.objects;
-let columns = self.fields.columns();
+        let objects = &self.objects;
+        let columns = self.fields.columns();
         let cells = ListCells {
             spec,
             fields: &self.fields,

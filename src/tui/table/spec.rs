@@ -116,7 +116,7 @@ impl Dependency {
     /// Returns the stamp of the cells' texts.
     pub(super) const fn text_stamp(self, source: &TableData<'_>) -> Stamp {
         let now = Some(source.now);
-let usage = Some(source.inventory.amounts());
+        let usage = Some(source.inventory.amounts());
         match self {
             Self::None => Stamp(None, None),
             Self::Clock => Stamp(now, None),

@@ -129,7 +129,11 @@ impl TableScreen {
 
     /// Returns the object whose pods the table lists. They are shown whatever namespace is selected.
     pub(crate) fn pods_of(&self) -> Option<&ObjectRef> {
-        if self.view == TableId::Pods { self.scope.first() } else { None }
+        if self.view == TableId::Pods {
+            self.scope.first()
+        } else {
+            None
+        }
     }
 
     /// Returns an empty table of the same kind, with the same selector, filter and order.
@@ -432,8 +436,11 @@ impl TableScreen {
         let is_group = self
             .group_at(at)
             .is_some_and(|group| group.only().is_none());
-        if self.view == TableId::Journal || is_group { None } else { self.list
-            .object(at) }
+        if self.view == TableId::Journal || is_group {
+            None
+        } else {
+            self.list.object(at)
+        }
     }
 
     /// Returns the group of the row at `at`, if the rows are groups of findings.

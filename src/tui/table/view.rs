@@ -142,7 +142,13 @@ fn draw_main(
     let freshness = &freshness(app, table);
     let title = title(app, table, freshness);
     let mark = loading_progress(freshness)
-        .or_else(|| if table.view == TableId::Incidents { overview::backlog(app) } else { None })
+        .or_else(|| {
+            if table.view == TableId::Incidents {
+                overview::backlog(app)
+            } else {
+                None
+            }
+        })
         .or_else(|| (table.view == TableId::Alerts).then(|| alerts::status::mark(app)))
         .or_else(|| messages::polling_mark(table.resource.as_ref()?))
         .or_else(|| {
@@ -153,9 +159,8 @@ fn draw_main(
     let mut title_lines = pack(title.split(" · "), title_room(area, &mark)).into_iter();
     let title = title_lines.next().unwrap_or_default();
     let mut inner = panel(frame, area, &app.theme, &title, &mark, true);
-    if app.input.is_some() && let Some(reason) = table
-        .incomplete_filter
-        .as_ref()
+    if app.input.is_some()
+        && let Some(reason) = table.incomplete_filter.as_ref()
     {
         let note = format!(" ◌ not applied yet: {} ", clean(&reason.to_string()));
         on_border(frame, inner, &note, app.theme.warning());
@@ -239,8 +244,10 @@ fn source_problems(app: &App, table: &TableScreen, room: Rect) -> Vec<Line<'stat
 
 /// Says that the selected namespace may not be read, if a table still has rows from elsewhere.
 fn unread_namespace(app: &App, table: &TableScreen) -> Option<String> {
-if table.unfiltered() == 0 { return None; }
-let kind = table.view.derived_from()?;
+    if table.unfiltered() == 0 {
+        return None;
+    }
+    let kind = table.view.derived_from()?;
     namespace(app, table)?;
     let freshness = resources::namespace::freshness(app, kind);
     matches!(freshness, Freshness::Forbidden(_))
@@ -249,9 +256,13 @@ let kind = table.view.derived_from()?;
 
 /// Returns the namespace that a table is limited to, if its rows are namespaced.
 fn namespace<'a>(app: &'a App, table: &TableScreen) -> Option<&'a str> {
-let resource = table.resource.as_ref();
-let is_namespaced = resource.map_or(table.view.is_namespaced(), Resource::is_namespaced);
-if is_namespaced && table.pods_of().is_none() { app.namespace.as_deref() } else { None }
+    let resource = table.resource.as_ref();
+    let is_namespaced = resource.map_or(table.view.is_namespaced(), Resource::is_namespaced);
+    if is_namespaced && table.pods_of().is_none() {
+        app.namespace.as_deref()
+    } else {
+        None
+    }
 }
 
 /// Returns the word for the rows of a table.
@@ -321,7 +332,7 @@ fn loading_progress(freshness: &Freshness) -> Option<String> {
         return None;
     };
     let seen = u64::try_from(*seen).ok()?;
-let all = u64::try_from(*all).ok()?;
+    let all = u64::try_from(*all).ok()?;
     let full = usize::try_from((BAR * seen.min(all)).checked_div(all)?).ok()?;
     let rest = usize::try_from(BAR).ok()?.saturating_sub(full);
     Some(format!(

@@ -73,10 +73,10 @@ fn burst_until(app: &mut App, link: &mut Link, first: Event, end: Instant) -> Re
 
 fn handle(app: &mut App, link: &Link, event: Event) -> Redraw {
     let version = app.version();
-let had_pods = !app.inventory.pod_rows.is_empty();
+    let had_pods = !app.inventory.pod_rows.is_empty();
     let is_awaited = event.is_awaited();
     let is_update = matches!(event, Event::Update(_));
-let is_totals = matches!(event, Event::Totals(_));
+    let is_totals = matches!(event, Event::Totals(_));
     let facts = app.inventory.facts();
     apply(app, event);
     send(app, link);
@@ -123,7 +123,7 @@ mod tests {
     #[tokio::test]
     async fn a_burst_ends_on_time_and_loses_no_event() {
         let mut app = app();
-let (mut link, ui, _jobs) = queues();
+        let (mut link, ui, _jobs) = queues();
         for number in 1..1000 {
             ui.send(new_pod(number)).await.unwrap();
         }
@@ -146,7 +146,7 @@ let (mut link, ui, _jobs) = queues();
     #[tokio::test]
     async fn totals_arrive_as_an_event_and_only_in_their_context() {
         let mut app = app();
-let (mut link, mut ui, _jobs) = queues();
+        let (mut link, mut ui, _jobs) = queues();
         let drain = |app: &mut App, link: &mut Link| {
             while let Some(event) = link.try_recv() {
                 burst(app, link, event);
@@ -164,7 +164,7 @@ let (mut link, mut ui, _jobs) = queues();
         assert!(!app.needs_totals(), "nothing has changed");
 
         let late = app.totals_job();
-let previous = ui.clone();
+        let previous = ui.clone();
         ui.switch(switch_to("work")).await.unwrap();
         run(late, &previous).await;
         assert_eq!(drain(&mut app, &mut link), 0);

@@ -88,7 +88,7 @@ pub(crate) async fn run(
     let mut pace = Pace::new();
     let mut pressed = Instant::now();
     let mut dirty = true;
-let mut at_once = true;
+    let mut at_once = true;
     loop {
         while app.handover.is_some() || std::mem::take(&mut app.wants_suspend) {
             let handover = app.handover.take();
@@ -261,7 +261,9 @@ fn filter_response(
         Filtered::Key(key) => Some(Event::Key(key)),
         Filtered::Part => None,
         Filtered::Response(light) => {
-            if let Some(light) = light && let Some(themes) = themes {
+            if let Some(light) = light
+                && let Some(themes) = themes
+            {
                 let theme = if light { &themes.light } else { &themes.dark };
                 app.theme = theme.clone();
             }

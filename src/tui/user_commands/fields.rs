@@ -99,7 +99,7 @@ fn selector(object: &Object) -> Option<String> {
     for requirement in selector.expressions.iter() {
         let values: Vec<&str> = requirement.values.iter().map(|value| &**value).collect();
         let key = &requirement.key;
-let values = values.join(",");
+        let values = values.join(",");
         terms.push(match &*requirement.operator {
             "In" => format!("{key} in ({values})"),
             "NotIn" => format!("{key} notin ({values})"),

@@ -28,11 +28,9 @@ pub(in crate::tui) fn bar(
     } else {
         (theme.bar(), theme.bar_used())
     };
-    let (requested, used) = (
-        requested.or(used).map_or(0, at),
-        used.or(requested).map_or(0, at),
-    );
-    let cell = |cell: u16| match (cell < requested, cell < used) {
+    let requested_cells = requested.or(used).map_or(0, at);
+    let used_cells = used.or(requested).map_or(0, at);
+    let cell = |cell: u16| match (cell < requested_cells, cell < used_cells) {
         (true, true) => Span::styled("■", filled),
         (true, false) => Span::styled("□", idle),
         (false, true) => Span::styled("▪", filled),

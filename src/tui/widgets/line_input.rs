@@ -72,13 +72,13 @@ impl Caret {
         use KeyCode::{Backspace, Char, Delete, End, Home, Left, Right};
         let (before, after) = self.split(text);
         let at = before.len();
-let end = text.len();
+        let end = text.len();
         let left = at - before.chars().next_back().map_or(0, char::len_utf8);
-let right = at + after.chars().next().map_or(0, char::len_utf8);
+        let right = at + after.chars().next().map_or(0, char::len_utf8);
         let word = before.trim_end().trim_end_matches(|c| c != ' ').len();
         let word_end = end - after.trim_start().trim_start_matches(|c| c != ' ').len();
         let control = key.modifiers.contains(KeyModifiers::CONTROL);
-let alt = key.modifiers.contains(KeyModifiers::ALT);
+        let alt = key.modifiers.contains(KeyModifiers::ALT);
         // What is deleted. An empty range only moves the cursor.
         let range = match (key.code, control, alt) {
             (Char(letter), false, false) => {
@@ -131,7 +131,7 @@ mod tests {
             ("AHBFa", "a"),
         ] {
             let mut text = String::new();
-let mut caret = Caret::default();
+            let mut caret = Caret::default();
             for key in keys.chars() {
                 let modifiers = if key.is_ascii_uppercase() {
                     KeyModifiers::CONTROL

@@ -51,7 +51,7 @@ pub(in crate::tui) fn more_lines(count: usize, key: &str) -> String {
 /// Returns a rectangle centred in `area` and no larger than it.
 pub(in crate::tui) fn centred(area: Rect, max_width: u16, max_height: u16) -> Rect {
     let width = max_width.min(area.width);
-let height = max_height.min(area.height);
+    let height = max_height.min(area.height);
     Rect {
         x: area.x + (area.width - width) / 2,
         y: area.y + (area.height - height) / 2,

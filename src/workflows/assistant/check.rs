@@ -154,9 +154,7 @@ async fn edit(
     if named.status == ObjectStatus::Absent {
         return unchecked;
     }
-let Some(object) = named
-        .reference
-    else {
+    let Some(object) = named.reference else {
         return unchecked;
     };
     let fixer = Fixer::new(ctx, snapshot.reader(), None);
@@ -226,7 +224,11 @@ fn failed(err: &FixError) -> EditStatus {
         _ => false,
     };
     let reason = err.to_string();
-    if lacks_input {EditStatus::NotChecked { reason }} else {EditStatus::Rejected { reason }}
+    if lacks_input {
+        EditStatus::NotChecked { reason }
+    } else {
+        EditStatus::Rejected { reason }
+    }
 }
 
 #[cfg(test)]

@@ -143,7 +143,7 @@ impl Assistant {
         let limits = Limits::new(&evidence, &self.config.namespaces, self.max_bytes() / 2);
         let mut messages = vec![Message::User(text)];
         let mut conclusion = None;
-let mut notes = Vec::new();
+        let mut notes = Vec::new();
         let max_rounds = self.config.max_rounds;
         for round in 1..=max_rounds {
             progress(AskPhase::Asking { round, max_rounds });

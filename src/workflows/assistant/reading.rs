@@ -101,7 +101,11 @@ pub(super) async fn read(
         let piece = piece.and_then(|piece| {
             let piece = cut(piece, limits.max_bytes / requests.len());
             let mut earlier = known.pieces.iter().chain(&read.pieces);
-            if earlier.any(|old| old.id == piece.id && old.text.contains(&piece.text)) {Err(ReadError::Known)} else {Ok(piece)}
+            if earlier.any(|old| old.id == piece.id && old.text.contains(&piece.text)) {
+                Err(ReadError::Known)
+            } else {
+                Ok(piece)
+            }
         });
         match piece {
             Ok(piece) => read.pieces.push(piece),

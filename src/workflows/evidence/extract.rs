@@ -48,7 +48,7 @@ fn write(entry: &Value) -> Option<String> {
     let fields = by_detail.find(|fields| fields.len() <= MAX_PATHS);
     let fields = join_truncated(&fields.unwrap_or_else(|| at_depth(2)), 2 * MAX_PATHS);
     let manager = entry["manager"].as_str()?;
-let operation = entry["operation"].as_str()?;
+    let operation = entry["operation"].as_str()?;
     let at = entry["time"]
         .as_str()
         .map(|time| format!(" at {time}"))
@@ -60,8 +60,8 @@ let operation = entry["operation"].as_str()?;
 /// Returns the paths in a `fieldsV1` tree, down to a depth.
 fn paths(above: &str, fields: &Value, depth: usize) -> Vec<String> {
     let children = fields.as_object().into_iter().flatten();
-let below = children.filter_map(|(key, child)| {
-let depth_below = depth.checked_sub(1)?;
+    let below = children.filter_map(|(key, child)| {
+        let depth_below = depth.checked_sub(1)?;
         let path = match key.split_once(':')? {
             ("f", name) if above.is_empty() => name.to_owned(),
             ("f", name) => format!("{above}.{name}"),
@@ -72,10 +72,14 @@ let depth_below = depth.checked_sub(1)?;
             // The items of a set are values.
             _ => return None,
         };
-Some(paths(&path, child, depth_below))
+        Some(paths(&path, child, depth_below))
     });
     let below: Vec<String> = below.flatten().collect();
-    if below.is_empty() && !above.is_empty() {vec![above.to_owned()]} else {below}
+    if below.is_empty() && !above.is_empty() {
+        vec![above.to_owned()]
+    } else {
+        below
+    }
 }
 
 /// Describes the certificates in every string, which may be encoded as those of a Secret are. Other
@@ -123,7 +127,7 @@ fn describe(block: &str, now: Time) -> Option<String> {
     let time = |time: ASN1Time| Time::from_second(time.timestamp()).ok();
     let validity = certificate.validity();
     let from = time(validity.not_before)?;
-let until = time(validity.not_after)?;
+    let until = time(validity.not_after)?;
     let state = match (now < from, until < now) {
         (true, _) => "is not valid yet",
         (_, true) => "has expired",

@@ -36,7 +36,7 @@ pub(super) async fn read(
 ) -> Answers {
     let inventory = &snapshot.inventory;
     let mut manifests = Manifests::new();
-let mut wanted = Vec::new();
+    let mut wanted = Vec::new();
     for object in objects {
         match without_request(inventory, &object, with_secrets) {
             Some(answer) => drop(manifests.insert(object, answer)),
@@ -131,7 +131,7 @@ fn known(inventory: &Inventory, object: &ObjectRef) -> Lookup<Value> {
 /// Returns what Proxmox VE reports about a guest, a storage or a host.
 fn of_proxmox(inventory: &Inventory, object: &ObjectRef) -> Option<Value> {
     let state = inventory.proxmox.get(&object.key.namespace)?;
-let name = &object.key.name;
+    let name = &object.key.name;
     if let Some(guest) = inventory.guest(object) {
         let config = guest.config.iter();
         let config = config.map(|(key, value)| (key.to_string(), value.as_str().into()));
@@ -170,9 +170,9 @@ async fn read_dump(path: PathBuf, objects: Vec<ObjectRef>) -> Manifests {
 
 async fn read_cluster(ctx: &Ctx, snapshot: &Snapshot, objects: Vec<ObjectRef>) -> Manifests {
     let deadline = &Deadline::new(ctx.request_timeout());
-let reader = snapshot.reader();
+    let reader = snapshot.reader();
     let reader = reader.as_ref();
-let inventory = &snapshot.inventory;
+    let inventory = &snapshot.inventory;
     let answers = stream::iter(objects).map(|object| async move {
         let answer = match deadline
             .before(read_live(ctx, reader, inventory, &object))

@@ -38,7 +38,10 @@ pub(crate) async fn evaluate_with_repo(
     repo: Option<PathBuf>,
     now: Time,
 ) -> Judgement {
-if inventory.is_unapplied() && let Some(checkout) = ctx.globals.dump.as_deref() && let Some(manifests) = Manifests::read(checkout, CacheMode::Cached) {
+    if inventory.is_unapplied()
+        && let Some(checkout) = ctx.globals.dump.as_deref()
+        && let Some(manifests) = Manifests::read(checkout, CacheMode::Cached)
+    {
         return evaluate_manifests(ctx, &manifests, namespace.as_deref(), now).judgement;
     }
     let mut inputs = inputs::read(

@@ -73,7 +73,7 @@ impl Search<'_> {
         };
         if source.reference() != file.object {
             let generated = file.object.short();
-let source = source.reference().short();
+            let source = source.reference().short();
             file.explanation
                 .push(format!("{generated} is generated from {source}."));
         }
@@ -86,7 +86,7 @@ let source = source.reference().short();
 
     async fn through_application(&self, app: &App, file: &mut ManifestFile) {
         let name = app.meta.name();
-let sources = describe_sources(app);
+        let sources = describe_sources(app);
         file.app = Some(app.reference());
         file.explanation
             .push(format!("Argo CD app {name} deploys it from {sources}."));
@@ -121,7 +121,7 @@ let sources = describe_sources(app);
                 if app.sources.iter().any(|source| !source.chart.is_empty()) =>
             {
                 let application = app.reference();
-let spec = FieldPath::of(&["spec"]);
+                let spec = FieldPath::of(&["spec"]);
                 file.location = self
                     .fixer
                     .locate(self.inventory, &application, &spec)

@@ -54,8 +54,10 @@ pub(super) async fn with_controllers(
     object: &ObjectRef,
 ) -> Result<Vec<Object>, LookupError> {
     let mut chain = Vec::new();
-let mut next = Some(object.clone());
-    while chain.len() < MAX_DEPTH && let Some(object) = next.take() {
+    let mut next = Some(object.clone());
+    while chain.len() < MAX_DEPTH
+        && let Some(object) = next.take()
+    {
         let found = match inventory.object(&object) {
             Some(found) => found,
             None => match fetch(reader, inventory, &object).await {

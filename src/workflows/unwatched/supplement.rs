@@ -108,7 +108,7 @@ async fn add_owners_of_pvcs(
     let mut problem = None;
     for _ in 0..MAX_DEPTH {
         let mut unread = Vec::new();
-let mut next = BTreeSet::new();
+        let mut next = BTreeSet::new();
         for owner in level {
             match known.object(&owner) {
                 Some(found) => next.extend(owners_of(found.meta())),

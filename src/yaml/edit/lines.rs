@@ -51,7 +51,7 @@ impl Lines {
                 _ => continue,
             };
             let id = index.nodes.len();
-let mut line = span.start.line();
+            let mut line = span.start.line();
             match open.last_mut() {
                 None if content.is_null() => {}
                 None => index.roots.push(id),

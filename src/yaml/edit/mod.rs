@@ -108,7 +108,8 @@ pub(crate) fn line(text: &str, document: usize, path: &FieldPath) -> usize {
 
 /// Returns the byte range of a document.
 fn find_document(text: &str, document: usize) -> Option<Range<usize>> {
-    let has_value = |range: &Range<usize>| !super::readable_documents(&text[range.clone()]).is_empty();
+    let has_value =
+        |range: &Range<usize>| !super::readable_documents(&text[range.clone()]).is_empty();
     document_ranges(text)
         .into_iter()
         .filter(has_value)

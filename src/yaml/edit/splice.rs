@@ -60,11 +60,15 @@ struct Splicer<'a> {
 impl Splicer<'_> {
     fn replace(&self, old: &Value, new: &Value) -> Splices {
         let syntax = self.syntax;
-let Node {
-                head, start, end, ..
-            } = self.node;
+        let Node {
+            head, start, end, ..
+        } = self.node;
         let source = &syntax.text()[start..end];
-        let quoted = if old.is_string() { new.as_str().and_then(|new| style::quoted_like(source, new)) } else { None };
+        let quoted = if old.is_string() {
+            new.as_str().and_then(|new| style::quoted_like(source, new))
+        } else {
+            None
+        };
         let Block { inline, body } = match quoted {
             None if !self.node.in_flow => self.block(old, new),
             _ => Block {
@@ -141,7 +145,7 @@ let Node {
 
     fn add_to_block(&self, key: Option<&str>, value: &Value) -> Splices {
         let syntax = self.syntax;
-let text = self.syntax.text();
+        let text = self.syntax.text();
         let column = syntax.column(self.node.start);
         // Comments that are indented further belong to the last entry.
         let mut end = syntax.line_end(self.node.end);
@@ -190,7 +194,7 @@ let text = self.syntax.text();
 
     fn remove_from_block(&self) -> Splices {
         let syntax = self.syntax;
-let entry = self.node.entry;
+        let entry = self.node.entry;
         let end = syntax.line_end(self.node.end);
         let rest = &syntax.text()[end..];
         let range = if !syntax.starts_line(entry) {
@@ -206,7 +210,7 @@ let entry = self.node.entry;
 
     fn remove_from_flow(&self) -> Result<Splices, Error> {
         let syntax = self.syntax;
-let Node { entry, end, .. } = self.node;
+        let Node { entry, end, .. } = self.node;
         let line_end = syntax.line_end(end);
         let has_comma = syntax.text()[end..].starts_with(',');
         let next = syntax.next_token(end + usize::from(has_comma));

@@ -84,7 +84,11 @@ impl Syntax {
             start = self.next_token(head);
         } else {
             start = self.0.query_pretty(&route)?.location.byte_span.0;
-            let dash = if in_flow { None } else { self.dash(parent, start) };
+            let dash = if in_flow {
+                None
+            } else {
+                self.dash(parent, start)
+            };
             (entry, head) = dash.map_or((start, start), |dash| (dash, dash + 1));
         }
         let (start, end) = match self.0.query_exact(&route)? {
@@ -95,8 +99,8 @@ impl Syntax {
                 (start, start + words.next().map_or(0, str::len))
             }
             Some(value) => {
-            let (_, end) = value.location.byte_span;
-            (start, self.content_end(end))
+                let (_, end) = value.location.byte_span;
+                (start, self.content_end(end))
             }
         };
         Ok(Node {

@@ -113,7 +113,7 @@ fn flow_collections_stay_flow() {
     check("a: [1, 2]\n", "a[1]", Remove, "a: [1]\n");
     check("a: {b: 1}\n", "a.b", Remove, "a: {}\n");
     let one = "a: [\n  1 # c\n  ]\n";
-let two = "a: [\n  1, # c\n  2\n  ]\n";
+    let two = "a: [\n  1, # c\n  2\n  ]\n";
     check(one, "a", Append(json!(2)), two);
     check(two, "a[1]", Remove, one);
 }

@@ -147,7 +147,7 @@ impl Cluster {
     pub fn apply(self, manifest: Value) -> Self {
         let text = |value: &Value| value.as_str().unwrap().to_owned();
         let kind = text(&manifest["kind"]);
-let name = text(&manifest["metadata"]["name"]);
+        let name = text(&manifest["metadata"]["name"]);
         if !self
             .objects
             .iter()

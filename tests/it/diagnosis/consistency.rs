@@ -46,7 +46,7 @@ fn assert_consistent(input: &DiagnosisInput<'_>) {
 #[test]
 fn every_object_of_an_incident_is_diagnosed_with_its_cause() {
     let runbooks = runbooks::runbooks();
-let profile = profile("seed-lab").unwrap();
+    let profile = profile("seed-lab").unwrap();
     let fixtures = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures");
     for name in [
         "dump",

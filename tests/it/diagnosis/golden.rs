@@ -129,11 +129,11 @@ fn quotes_all(cause: &Cause, phrases: &Value) -> bool {
 fn the_expected_cause_ranks_first_and_healthy_objects_are_not_faults() {
     let runbooks = runbooks::runbooks();
     let mut total = 0;
-let mut top = 0;
-let mut top_three = 0;
-let mut false_alarms = 0;
+    let mut top = 0;
+    let mut top_three = 0;
+    let mut false_alarms = 0;
     let mut calibration = Calibration::default();
-let mut failures = Vec::new();
+    let mut failures = Vec::new();
     for case in cases() {
         let name = case["name"].as_str().unwrap();
         let Some(found) = handle(&case, runbooks, Visibility::All) else {
@@ -223,10 +223,10 @@ fn a_diagnosis_is_never_worse_than_the_log() {
     const FATAL: &str = "ShelfError: the shelf has collapsed";
     let diagnose = |case: &Value| handle(case, runbooks::runbooks(), Visibility::All).unwrap();
     let mut failures = Vec::new();
-let mut crashes = 0;
+    let mut crashes = 0;
     for (round, case) in (0..).step_by(2).zip(cases()) {
         let name = &case["name"];
-let found = diagnose(&case);
+        let found = diagnose(&case);
         let objects = case["objects"].as_array().unwrap();
         let invented = found
             .causes
@@ -235,7 +235,7 @@ let found = diagnose(&case);
         failures.extend(invented.map(|what| format!("{name}: {what}")));
 
         let mut ended = case.clone();
-let crash_logs = crash_logs(&case);
+        let crash_logs = crash_logs(&case);
         let logs = ended["logs"].as_object_mut().unwrap().iter_mut();
         let mut logs = logs
             .filter(|(path, _)| crash_logs.iter().any(|own| path.starts_with(own)))
@@ -260,7 +260,7 @@ let crash_logs = crash_logs(&case);
 
         for round in [round, round + 1] {
             let mut noise = Noise::new(round);
-let mut noisy = case.clone();
+            let mut noisy = case.clone();
             let events = noise.old_events(objects);
             noisy["objects"].as_array_mut().unwrap().extend(events);
             for (path, log) in noisy["logs"].as_object_mut().unwrap() {
@@ -299,7 +299,7 @@ fn missing_data_never_gives_a_wrong_cause_with_high_confidence() {
         (Visibility::NoNodes, "without nodes"),
     ] {
         let mut calibration = Calibration::default();
-let mut diagnosed = 0;
+        let mut diagnosed = 0;
         for case in cases() {
             let Some(found) = handle(&case, runbooks, visibility) else {
                 continue;

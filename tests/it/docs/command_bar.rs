@@ -29,9 +29,9 @@ pub fn check(page: &Page) -> Vec<(usize, String)> {
 /// Whether the command bar takes a word. Nothing runs, because the effects are dropped.
 pub fn knows(word: &str) -> bool {
     let profile = profile("neutral");
-let keys = Keymap::new(&Default::default());
+    let keys = Keymap::new(&Default::default());
     let profile = profile.unwrap();
-let keys = keys.unwrap();
+    let keys = keys.unwrap();
     let mut app = App::new(profile, theme("dark"), keys, StartMode::Dump, Time::now());
     press(&mut app, &format!(":{word}<enter>"));
     let screen = frame(&mut app, 120, 24);

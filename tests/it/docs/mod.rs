@@ -56,7 +56,7 @@ fn mistakes(page: &Page, parser: &mut commands::Parser) -> Vec<(usize, String)> 
 #[test]
 fn the_manual_agrees_with_the_program() {
     let mut parser = commands::Parser::new();
-let mut report = Vec::new();
+    let mut report = Vec::new();
     for page in manual() {
         let file = page.path.strip_prefix(root()).unwrap().display();
         let found = mistakes(&page, &mut parser).into_iter();

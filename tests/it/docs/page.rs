@@ -28,14 +28,14 @@ pub struct Block {
 impl Page {
     pub fn parse(path: &Path, text: &str) -> Self {
         let mut blocks = Vec::new();
-let mut prose = String::new();
+        let mut prose = String::new();
         let mut open: Option<Block> = None;
         for (line, text) in (1..).zip(text.lines()) {
             match (open.take(), text.trim().strip_prefix("```")) {
                 (None, None) => prose.push_str(text),
                 (None, Some(kind)) => {
                     let kind = kind.trim().to_owned();
-let text = String::new();
+                    let text = String::new();
                     open = Some(Block { line, kind, text });
                 }
                 (Some(block), Some("")) => blocks.push(block),
@@ -80,7 +80,7 @@ let text = String::new();
             name.retain(|c| c.is_alphanumeric() || " -_".contains(c));
             let name = name.replace(' ', "-");
             let mut anchor = name.clone();
-let mut repeats = 0;
+            let mut repeats = 0;
             while anchors.contains(&anchor) {
                 repeats += 1;
                 anchor = format!("{name}-{repeats}");

@@ -161,8 +161,8 @@ fn policy_lists_every_rule_without_a_cluster() {
     let catalogue = Catalogue::new();
     for (id, rule) in catalogue.iter() {
         let title = &rule.title;
-let why = &rule.why;
-let fix = &rule.fix;
+        let why = &rule.why;
+        let fix = &rule.fix;
         let entry = unwrapped(&format!("{id} Finds: {title} Why: {why} Fix: {fix}"));
         assert!(listed.contains(&entry), "{entry}");
     }

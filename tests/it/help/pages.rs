@@ -65,7 +65,7 @@ fn page(path: &str) -> &'static Page {
 fn parsed_path(parser: &mut Command, words: &[String]) -> Result<String, clap::Error> {
     let matches = parser.try_get_matches_from_mut(words)?;
     let mut names = Vec::new();
-let mut at = &matches;
+    let mut at = &matches;
     while let Some((name, below)) = at.subcommand() {
         names.push(name);
         at = below;
@@ -83,7 +83,7 @@ fn every_command_is_in_one_group_with_an_example() {
     for sub in overview.command.get_subcommands() {
         let name = sub.get_name();
         let entry = format!("\n  {name} ");
-let example = format!("$ redbutton {name}");
+        let example = format!("$ redbutton {name}");
         let own: Vec<_> = groups.iter().filter(|it| it.contains(&entry)).collect();
         assert_eq!(own.len(), 1, "add `{name}` to one group in help/pages.rs");
         assert!(own[0].contains(&example), "`{name}` has no example");

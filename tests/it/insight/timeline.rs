@@ -104,7 +104,7 @@ fn timeline_works_without_events_and_reports_that_they_are_missing() {
         .output()
         .unwrap();
     let stdout = String::from_utf8_lossy(&output.stdout);
-let stderr = String::from_utf8_lossy(&output.stderr);
+    let stderr = String::from_utf8_lossy(&output.stderr);
     assert!(stdout.contains("deploy/app/web"), "{stdout}{stderr}");
     assert!(stderr.contains("no data for events"), "{stderr}");
     assert_eq!(output.status.code(), Some(3));

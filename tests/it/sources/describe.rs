@@ -8,7 +8,7 @@ const OTHERS: &str = include_str!("../../fixtures/describe/others.txt");
 /// Runs a command on a dump of these files. Returns what it prints.
 fn run(files: &[(&str, &str)], arguments: &[&str]) -> String {
     let home = tempfile::tempdir().unwrap();
-let dump = tempfile::tempdir().unwrap();
+    let dump = tempfile::tempdir().unwrap();
     for (name, text) in files {
         std::fs::write(dump.path().join(name), text).unwrap();
     }

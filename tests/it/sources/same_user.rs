@@ -39,7 +39,7 @@ fn covered_by(entry: &str) -> [String; 2] {
     };
     let ctx = Ctx::load(&globals, None).unwrap();
     let mut read_only = Vec::new();
-let mut with_profile = Vec::new();
+    let mut with_profile = Vec::new();
     for name in ["admin", "robot", "test", "copied", "ann", "ann-shop", "bob"] {
         if ctx.read_only(name).is_some() {
             read_only.push(name);

@@ -49,7 +49,7 @@ fn in_a_terminal_only_yes_sends() {
     let (model, home) = scripted(vec![says(good_answer())], "");
     let path = |name: &str| home.0.path().join(name).display().to_string();
     let config = path("config.toml");
-let dump = path("dump");
+    let dump = path("dump");
     let arguments = [
         "--config", &config, "--dump", &dump, "diagnose", POD, "--ask",
     ];

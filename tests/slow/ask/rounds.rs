@@ -83,7 +83,7 @@ fn the_evidence_is_cut_to_the_configured_size_and_keeps_the_fatal_line() {
         last_message(&model.take_bodies()[0]).to_owned()
     };
     let whole = sent("max-rounds = 1\n");
-let small = sent("max-rounds = 1\nmax-evidence-kb = 8\n");
+    let small = sent("max-rounds = 1\nmax-evidence-kb = 8\n");
     let evidence = |message: &str| message.len() - message.find("# Evidence").unwrap();
     assert!(evidence(&whole) > 8000, "{whole}");
     assert!(
@@ -107,6 +107,6 @@ fn a_command_reads_the_whole_conversation_and_may_wrap_its_answer() {
     assert_eq!(suggestion["model"], "sh");
     assert_eq!(each(&suggestion["steps"], "text"), ["Change the mode"]);
     let first = home.read("first");
-let second = home.read("second");
+    let second = home.read("second");
     assert!(first.contains(LOG_LINE) && second.starts_with(&first) && second.contains(UNUSED));
 }

@@ -66,7 +66,7 @@ fn no_other_hook_is_overwritten() {
     break_it(&repository);
     write_script(&hook, "true");
     let own = fs::read_to_string(&hook).unwrap();
-let run = check(&repository, &["--install-hook"]);
+    let run = check(&repository, &["--install-hook"]);
     assert_eq!((run.code, fs::read_to_string(&hook).unwrap()), (1, own));
     write_script(&hook, run.stderr.lines().last().unwrap());
     assert!(push(&repository, &[]).stderr.contains("key speed"));

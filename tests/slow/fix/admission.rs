@@ -13,8 +13,8 @@ fn yaml(text: &str) -> Value {
 /// Returns the Deployment `shop/web`, given fields of its pod and of its container as YAML.
 pub fn deployment(pod: &str, container: &str) -> Value {
     let mut spec = yaml(pod);
-let mut container = yaml(container);
-let labels = json!({"app": "web"});
+    let mut container = yaml(container);
+    let labels = json!({"app": "web"});
     container["name"] = "app".into();
     container["image"] = "registry.example/web:1".into();
     spec["containers"] = json!([container]);
@@ -56,7 +56,7 @@ fn the_scc_of_the_running_pod_has_to_admit_the_new_one() {
         )
     };
     let seccomp = "APP.securityContext.seccompProfile.type=RuntimeDefault";
-let root = || deployment("{}", "{securityContext: {runAsUser: 0}}");
+    let root = || deployment("{}", "{securityContext: {runAsUser: 0}}");
     check(
         root(),
         &[&under("anyuid")],
@@ -107,7 +107,7 @@ fn pod_security_limit_ranges_and_quotas_apply() {
         )
     };
     let double = "APP.resources.limits.memory=400Mi";
-let sixfold = "APP.resources.limits.memory=1200Mi";
+    let sixfold = "APP.resources.limits.memory=1200Mi";
     check(
         web(),
         &[],

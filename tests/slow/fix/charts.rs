@@ -134,7 +134,7 @@ fn a_failed_pull_still_names_the_key() {
 #[test]
 fn the_values_that_win_in_a_kustomization_are_edited() {
     let values = "selector: {app: wbe}\n";
-let inline = "valuesInline: {selector: {app: wbe}}";
+    let inline = "valuesInline: {selector: {app: wbe}}";
     for (options, file) in [
         ("valuesFile: a.yaml", "app/a.yaml"),
         ("valuesFile: a.yaml, INLINE", "app/kustomization.yaml"),

@@ -270,7 +270,7 @@ fn commit_takes_only_its_files_is_journalled_and_does_not_push() {
     repository.write("changed.txt", "2\n");
     repository.git(&["add", "staged.txt"]);
     let before = state(&repository);
-let remote = repository.git(&["ls-remote"]);
+    let remote = repository.git(&["ls-remote"]);
     let run = repository.fix(&["svc/web", "--commit"]);
     assert_eq!(run.code, 0, "{run:#?}");
     assert_eq!(repository.git(&["show", "--name-only", "--format="]), FILE);

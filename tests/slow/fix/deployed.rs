@@ -44,7 +44,7 @@ impl Deployed {
             .collect();
         let repository = Repository::with_files(&[(FILE, &text)])?;
         let kind = kind.to_owned();
-let name = name.to_owned();
+        let name = name.to_owned();
         let deployed = Self {
             repository,
             cluster,

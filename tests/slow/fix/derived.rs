@@ -171,7 +171,7 @@ fn the_console_offers_a_first_limit_and_shows_the_checksum_that_follows() {
         return;
     };
     let state = repository.path("state");
-let checkout = repository.checkout();
+    let checkout = repository.checkout();
     let config = format!(
         "[[repository]]\nurl = '{URL}'\ncheckout = '{}'\n",
         checkout.display()

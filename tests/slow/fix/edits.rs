@@ -252,8 +252,8 @@ fn home_is_set_to_a_writable_directory() {
             .log("api", "Error: mkdir /.config: permission denied\n")
     };
     let env = container("env");
-let mounts = container("volumeMounts");
-let volumes = format!("{POD}/volumes");
+    let mounts = container("volumeMounts");
+    let volumes = format!("{POD}/volumes");
     let changes = [
         (&*env, json!([{"name": "HOME", "value": "/tmp"}])),
         (&*mounts, json!([{"name": "tmp", "mountPath": "/tmp"}])),
@@ -365,7 +365,7 @@ fn a_missing_storage_class_is_replaced_where_one_stands_out() {
         )
     };
     let object = "PersistentVolumeClaim/data-db-0";
-let subject = ["pvc/shop/data-db-0"];
+    let subject = ["pvc/shop/data-db-0"];
     let fixed = deploy!(pending("archiv"), object).fix(&subject);
     fixed.assert_changes(&[("/spec/storageClassName", json!("archive"))], 1);
     assert!(fixed.explanation.contains("storageClassName is immutable"));
@@ -478,7 +478,7 @@ fn a_rollout_that_waits_for_its_own_volume_gets_the_strategy_recreate() {
         .add("v1", "PersistentVolume", "pv", json!({}));
     cluster.assert_no_incidents();
     let old = cluster.object("Pod", "api-1-a").clone();
-let node = cluster.object("Node", "n1").clone();
+    let node = cluster.object("Node", "n1").clone();
     let new = json!({
         "metadata": {"name": "api-2-a", "uid": "new"},
         "spec": {"nodeName": "n2"},

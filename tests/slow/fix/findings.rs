@@ -111,7 +111,7 @@ fn a_floating_tag_is_pinned_to_the_running_digest() {
 #[test]
 fn findings_of_other_kinds_are_removed() {
     let app = ("argoproj.io/v1alpha1", "Application");
-let ingress = ("networking.k8s.io/v1", "Ingress");
+    let ingress = ("networking.k8s.io/v1", "Ingress");
     let sync = |automated: Value| json!({"spec": {"project": "default", "syncPolicy": {"automated": automated}}});
     let rules = json!([{"host": "x.example", "http": {"paths": [{"backend": {"service": {"name": "api"}}}]}}]);
     let tls = json!([{"hosts": ["x.example"], "secretName": "x-tls"}]);
@@ -206,7 +206,7 @@ fn media_app(own: Value, of_sidecar: Value) -> Cluster {
 fn media_findings_are_removed() {
     let mount = |path: &str, mode: &str| json!({"name": "media", "mountPath": path, "mountPropagation": mode});
     let consumer = mount("/mnt/media", "HostToContainer");
-let sidecar = mount("/mnt/media", "Bidirectional");
+    let sidecar = mount("/mnt/media", "Bidirectional");
     let below = json!({"name": "media", "mountPath": "/mnt/media/__all__", "subPath": "__all__"});
     let films = json!({"name": "films", "mountPath": "/mnt/media/films"});
     let unpropagated = json!({"name": "media", "mountPath": "/mnt/media"});

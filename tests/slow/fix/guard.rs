@@ -31,7 +31,7 @@ fn create(lab: &Lab, object: &serde_json::Value) {
 /// OpenShift GitOps has no such permission by default.
 fn permit_argo_cd(lab: &Lab) {
     let version = "rbac.authorization.k8s.io/v1";
-let metadata = json!({"name": "gitops-admin"});
+    let metadata = json!({"name": "gitops-admin"});
     let rules = json!([{"verbs": ["*"], "apiGroups": ["*"], "resources": ["*"]}]);
     create(
         lab,

@@ -81,7 +81,7 @@ impl Lab {
     /// A program in the checkout, which finds the lab.
     pub fn command(&self, program: &str) -> Command {
         let home = self.home.path();
-let mut command = Command::new(program);
+        let mut command = Command::new(program);
         command
             .current_dir(self.checkout())
             .env_clear()
@@ -187,7 +187,7 @@ fn the_fault_follows_the_manifest() {
 #[test]
 fn the_demo_has_a_repository_if_git_is_installed_and_leaves_nothing_behind() {
     let home = tempfile::tempdir().unwrap();
-let temporary = tempfile::tempdir().unwrap();
+    let temporary = tempfile::tempdir().unwrap();
     let demo = |args: &[&str]| {
         let mut command = Command::new(PROGRAM);
         command.arg("--demo").args(args).env_clear();

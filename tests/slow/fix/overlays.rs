@@ -198,7 +198,7 @@ fn an_oci_url_names_the_chart_itself() {
         return;
     };
     let helm = layout.0.path("helm");
-let url = "oci://registry.example/charts/web";
+    let url = "oci://registry.example/charts/web";
     let script = format!(
         "#!/bin/sh\n[ $1 = pull ] || PATH=${{PATH#*:}} exec helm \"$@\"\n[ \"$3 $4\" = '{url} --version=1.0.0' ] && cp -r ~/checkout/chart web\n"
     );

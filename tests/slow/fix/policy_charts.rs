@@ -50,7 +50,7 @@ fn application(name: &str, sources: &Value) -> String {
 fn places(report: &Value, id: &str) -> Vec<String> {
     let place = |finding: &Value| {
         let object = &finding["object"];
-let source = &finding["source"];
+        let source = &finding["source"];
         let parts = [&object["namespace"], &object["name"], &source["file"]];
         let [namespace, name, file] = parts.map(|part| part.as_str().unwrap());
         format!("{namespace}/{name} {file}:{}", source["line"])
@@ -230,7 +230,7 @@ fn a_file_is_not_read_again_for_each_finding() {
         count.unwrap().parse::<usize>().unwrap()
     };
     let few = bytes_read(1);
-let many = bytes_read(9);
+    let many = bytes_read(9);
     assert!(many < few + operator(9).len(), "{few} and {many} bytes");
 }
 

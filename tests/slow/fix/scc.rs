@@ -71,7 +71,7 @@ struct Site {
 impl Site {
     fn open() -> Option<Self> {
         let runtime = Runtime::new().unwrap();
-let repository = Repository::with_files(&[("README", "")])?;
+        let repository = Repository::with_files(&[("README", "")])?;
         let world = runtime.block_on(World::open());
         std::fs::write(repository.path("kubeconfig"), world.lab.kubeconfig()).unwrap();
         Some(Self {

@@ -282,7 +282,7 @@ async fn an_unexpected_certificate_is_reported_with_its_fingerprint() {
 #[tokio::test]
 async fn two_instances_with_applications_of_the_same_name_do_not_collide() {
     let first = lab().await;
-let second = lab().await;
+    let second = lab().await;
     let first_settings = settings(&first);
     let second_settings = ArgoSettings {
         name: "second".into(),

@@ -192,7 +192,7 @@ async fn lab_responses_match_the_recordings() {
         }
         assert_eq!(response["kind"], recording.response["kind"], "{name}");
         let mut expected = BTreeSet::new();
-let mut actual = BTreeSet::new();
+        let mut actual = BTreeSet::new();
         collect_paths(&recording.response, "", &mut expected);
         collect_paths(&response, "", &mut actual);
         expected.retain(|path| !OMITTED_FIELDS.iter().any(|omitted| path.contains(omitted)));

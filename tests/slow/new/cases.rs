@@ -63,7 +63,7 @@ pub fn of_new() -> Vec<Case> {
     for arguments in apps.iter().map(String::as_str).chain(OTHERS) {
         for (profile, flags) in [("seed-lab", SEED_LAB), ("neutral", NEUTRAL)] {
             let home = Home::new();
-let line = format!("new {arguments} {flags}");
+            let line = format!("new {arguments} {flags}");
             home.run(&line);
             let name = arguments.split(' ').nth(1).unwrap();
             let application = home.checkout().join(format!("argocd-apps/{name}.yaml"));

@@ -29,7 +29,7 @@ const REQUESTS: [&str; 7] = [
 
 fn add_relays(runtime: &Runtime, proxied: &Proxied) -> Vec<Relay> {
     let address = Regex::new(r"http://127\.0\.0\.1:(\d+)").unwrap();
-let mut relays = Vec::new();
+    let mut relays = Vec::new();
     for file in [".kube/config", "config.toml"].map(|name| proxied.home().join(name)) {
         let text = fs::read_to_string(&file).unwrap();
         let text = address.replace_all(&text, |found: &Captures<'_>| {
@@ -44,7 +44,7 @@ let mut relays = Vec::new();
 /// Returns the program's log after it has recovered from `interrupt`.
 fn recover_from(interrupt: impl FnOnce(&Screen, &[Relay])) -> String {
     let runtime = Runtime::new().unwrap();
-let lab = HealthyLab::start();
+    let lab = HealthyLab::start();
     let proxied = Proxied::new(&runtime, &lab, None, &Source::ALL);
     let relays = add_relays(&runtime, &proxied);
     let mut screen = open(&proxied, &[]);

@@ -26,7 +26,7 @@ fn wake_ups(screen: &Screen) -> usize {
 #[cfg_attr(not(target_os = "linux"), ignore = "reads the wake-ups from /proc")]
 fn an_idle_minute_takes_few_requests_frames_and_wake_ups() {
     let runtime = Runtime::new().unwrap();
-let lab = HealthyLab::start();
+    let lab = HealthyLab::start();
     let proxied = Proxied::new(&runtime, &lab, None, &[Source::Kubernetes]);
     let mut screen = open(&proxied, &[]);
     screen.wait("No incidents");

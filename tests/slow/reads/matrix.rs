@@ -262,13 +262,13 @@ fn prepare_checkout(home: &Path) {
 /// Returns the subcommands that read a source, by their definitions.
 fn defined_commands() -> BTreeSet<String> {
     let cli = Cli::command();
-let mut names = BTreeSet::new();
+    let mut names = BTreeSet::new();
     for command in cli
         .get_subcommands()
         .filter(|it| !OFFLINE.contains(&it.get_name()))
     {
         let name = command.get_name();
-let verbs = command.get_subcommands();
+        let verbs = command.get_subcommands();
         names.extend(verbs.map(|verb| format!("{name} {}", verb.get_name())));
         names.extend((!command.has_subcommands()).then(|| name.to_owned()));
     }
@@ -293,7 +293,7 @@ fn jobs(fault: Fault) -> Vec<Job> {
     let mut jobs = Vec::new();
     for sources in groups {
         let scenario = Scenario(fault, sources);
-let is_cluster = sources[0] == Source::Kubernetes;
+        let is_cluster = sources[0] == Source::Kubernetes;
         jobs.push(Job::Tools(scenario));
         // A run that reads the whole cluster is costly, so the two statuses share those.
         let (first, step) = match fault {
@@ -326,7 +326,7 @@ fn no_answer_takes_what_was_not_read_for_absent_or_healthy() {
     files.current = files.maximum;
     setrlimit(Resource::Nofile, files).ok();
     let runtime = Runtime::new().unwrap();
-let lab = HealthyLab::start();
+    let lab = HealthyLab::start();
     let failures = Mutex::new(Vec::new());
     let perform = |job: Job| {
         let found = match job {
@@ -342,7 +342,7 @@ let lab = HealthyLab::start();
     let next = || queue.lock().unwrap().next();
     thread::scope(|scope| {
         let perform = &perform;
-let next = &next;
+        let next = &next;
         for job in jobs(Fault::Delay) {
             scope.spawn(move || perform(job));
         }
@@ -357,7 +357,7 @@ let next = &next;
 #[test]
 fn json_names_the_source_and_the_metrics_claim_no_zero() {
     let runtime = Runtime::new().unwrap();
-let lab = HealthyLab::start();
+    let lab = HealthyLab::start();
     let proxied = Proxied::new(&runtime, &lab, Fault::Status(503), &[Source::Proxmox]);
     let (code, text) = run(proxied.home(), "diagnose -o json");
     let output: Value = serde_json::from_str(&text).unwrap();

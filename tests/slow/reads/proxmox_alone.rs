@@ -10,7 +10,7 @@ use crate::{common::pty::Screen, fix::repository::Repository, support::init::ans
 /// Returns a home directory whose configuration has only the lab's Proxmox VE and Alertmanager.
 pub(super) fn home(lab: &HealthyLab) -> tempfile::TempDir {
     let config = lab.file("config.toml");
-let home = tempfile::tempdir().unwrap();
+    let home = tempfile::tempdir().unwrap();
     let is_kept =
         |table: &&str| table.starts_with("[[proxmox]]") || table.starts_with("[alertmanager]");
     let tables: Vec<&str> = config.split("\n\n").filter(is_kept).collect();
@@ -67,7 +67,7 @@ fn the_console_and_an_assistant_work_without_a_kubeconfig() {
     let lab = HealthyLab::start();
     let home = home(&lab);
     let config = home.path().join("config.toml");
-let state = home.path().join(".local/state");
+    let state = home.path().join(".local/state");
     fs::create_dir_all(&state).unwrap();
     let mut screen = Screen::open(&["--config", config.to_str().unwrap()], &state);
     screen.wait("No incidents in Proxmox VE");
@@ -107,7 +107,7 @@ fn init_asks_for_the_ansible_checkout_and_for_no_argocd_account() {
     let lab = HealthyLab::start();
     let home = home(&lab);
     let config = home.path().join("config.toml");
-let checkout = repository.checkout();
+    let checkout = repository.checkout();
     let mut screen = Screen::open(&["--config", config.to_str().unwrap(), "init"], home.path());
     answer(
         &mut screen,

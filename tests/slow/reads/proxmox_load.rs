@@ -20,7 +20,7 @@ fn disks_and_updates_are_read_only_where_they_are_shown() {
     let lab = HealthyLab::start();
     lab.control("POST", "proxmox/host/updates");
     let without_smart = home(&lab);
-let home = home(&lab);
+    let home = home(&lab);
     let were_read = || {
         ["disks/list", "/apt/"].map(|path| lab.control("GET", "proxmox/requests").contains(path))
     };

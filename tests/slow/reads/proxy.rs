@@ -113,9 +113,9 @@ impl Proxied {
         sources: &[Source],
     ) -> Self {
         let fault = fault.into();
-let requests = Requests::default();
+        let requests = Requests::default();
         let mut kubeconfig = lab.file("kubeconfig");
-let mut config = lab.file("config.toml");
+        let mut config = lab.file("config.toml");
         let both = kubeconfig.clone() + &config;
         let pattern = Regex::new(r#""(https://127\.0\.0\.1:\d+)""#).unwrap();
         let addresses: Vec<_> = pattern.captures_iter(&both).collect();

@@ -18,7 +18,7 @@ const BURST: u64 = 20;
 /// Waits until `path` has failed, and then for some health checks, which come every two seconds.
 fn assert_bounded(proxied: &Proxied, path: &str, checks: usize) {
     let start = Instant::now();
-let before = proxied.requests().len();
+    let before = proxied.requests().len();
     let counts = || {
         let mut counts = BTreeMap::<String, u64>::new();
         for path in proxied.requests().split_off(before) {
@@ -47,7 +47,7 @@ let before = proxied.requests().len();
 #[test]
 fn a_health_check_that_begins_to_fail_causes_few_requests() {
     let runtime = Runtime::new().unwrap();
-let lab = HealthyLab::start();
+    let lab = HealthyLab::start();
     let proxied = Proxied::new(&runtime, &lab, None, &Source::ALL);
     let mut screen = open(&proxied, &[]);
     screen.wait("No incidents");
@@ -58,7 +58,7 @@ let lab = HealthyLab::start();
 #[test]
 fn each_failing_endpoint_causes_few_requests() {
     let runtime = Runtime::new().unwrap();
-let lab = HealthyLab::start();
+    let lab = HealthyLab::start();
     let proxies = || Proxied::new(&runtime, &lab, None, &Source::ALL);
     let healthy = proxies();
     open(&healthy, &[]).wait("No incidents");

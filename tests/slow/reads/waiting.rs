@@ -25,7 +25,7 @@ pub(super) fn open(proxied: &Proxied, arguments: &[&str]) -> Screen {
 #[test]
 fn a_subcommand_says_what_it_waits_for_and_erases_that() {
     let runtime = Runtime::new().unwrap();
-let lab = HealthyLab::start();
+    let lab = HealthyLab::start();
     let proxied = Proxied::new(&runtime, &lab, Fault::Delay, &[Source::Argo]);
     let mut screen = open(&proxied, &["volumes"]);
     screen.wait_for_bytes(b"Waiting for Argo CD gitops");
@@ -40,7 +40,7 @@ let lab = HealthyLab::start();
 #[test]
 fn the_console_gives_no_all_clear_while_a_source_fails() {
     let runtime = Runtime::new().unwrap();
-let lab = HealthyLab::start();
+    let lab = HealthyLab::start();
     let proxied = Proxied::new(&runtime, &lab, Fault::Status(503), &[Source::Proxmox]);
     let mut screen = open(&proxied, &[]);
     screen.wait("? Not checked in full: Proxmox VE wow-prox1");

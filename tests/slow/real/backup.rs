@@ -47,7 +47,7 @@ async fn the_deletion_returns_only_once_the_snapshot_is_ready() {
     populate(&cluster).await;
     add_class(&cluster, "hostpath.csi.k8s.io").await;
     let modes = json!(["ReadWriteOnce"]);
-let size = json!({"storage": "1Gi"});
+    let size = json!({"storage": "1Gi"});
     let spec = json!({"accessModes": modes, "capacity": size, "persistentVolumeReclaimPolicy": "Delete", "csi": {"driver": "hostpath.csi.k8s.io", "volumeHandle": "h"}});
     let pv = json!({"metadata": {"name": "ledger-pv"}, "spec": spec});
     cluster.create("/api/v1/persistentvolumes", pv).await;

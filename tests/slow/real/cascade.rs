@@ -110,7 +110,7 @@ async fn the_listed_pvcs_are_those_that_the_controllers_delete() {
     .await;
 
     let set = format!("{SETS}/scaled");
-let main = format!("{DATABASES}/main");
+    let main = format!("{DATABASES}/main");
     let scale = ("PATCH", &*set, json!({"spec": {"replicas": 1}}));
     assert_predicted(&cluster, "kubectl scale sts scaled --replicas=1", scale, 2).await;
     assert_predicted(

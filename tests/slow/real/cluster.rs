@@ -137,8 +137,8 @@ impl Cluster {
         let dir = folder.path().to_owned();
         let path_of = |name: &str| dir.join(name).display().to_string();
         let client_port = free_port();
-let peer_port = free_port();
-let port = free_port();
+        let peer_port = free_port();
+        let port = free_port();
         let etcd = format!("http://127.0.0.1:{client_port}");
         let peer = format!("http://127.0.0.1:{peer_port}");
         let key = rcgen::KeyPair::generate().unwrap();

@@ -14,7 +14,7 @@ const MAPS: &str = "/api/v1/namespaces/media/configmaps";
 
 pub(super) fn console(cluster: &Cluster, user: &str) -> (Screen, tempfile::TempDir) {
     let state = tempfile::tempdir().unwrap();
-let kubeconfig = cluster.folder.path().join("kubeconfig");
+    let kubeconfig = cluster.folder.path().join("kubeconfig");
     let screen = block_in_place(|| {
         let mut screen =
             Screen::with_kubeconfig(&["--context", user], state.path(), Some(&kubeconfig));
@@ -60,7 +60,7 @@ async fn a_config_map_is_deleted_only_as_shown_and_with_permission() {
     let cluster = Cluster::start(&assets).await;
     populate(&cluster).await;
     let map = json!({"metadata": {"name": "settings"}});
-let path = format!("{MAPS}/settings");
+    let path = format!("{MAPS}/settings");
     cluster.create(MAPS, map.clone()).await;
     let spec = json!({"containers": [container()], "volumes": [{"name": "v", "configMap": {"name": "settings"}}]});
     let pod = json!({"metadata": {"name": "mounts"}, "spec": spec});

@@ -171,7 +171,7 @@ async fn the_details_of_every_kind_show_more_than_metadata() {
         serde_saphyr::from_str(include_str!("../../fixtures/details/samples.yaml")).unwrap();
     let custom = json!({"shows": "colour teal", "spec": {"colour": "teal"}});
     let mut checks = Vec::new();
-let mut errors = Vec::new();
+    let mut errors = Vec::new();
     for (nth, kind) in kinds.iter().enumerate() {
         let name = kind.name();
         let Some(sample) = samples

@@ -21,7 +21,7 @@ async fn it_refuses_what_keeping_would_keep_and_nothing_else() {
     let Some(assets) = assets(&[]) else { return };
     let cluster = Cluster::start(&assets).await;
     let client = cluster.client();
-let config = cluster.folder.path().join("redbutton");
+    let config = cluster.folder.path().join("redbutton");
     fs::create_dir(&config).unwrap();
     fs::write(config.join("config.toml"), EXCLUSIONS).unwrap();
     check_refusals(&client, async |arguments| {
@@ -37,7 +37,7 @@ let config = cluster.folder.path().join("redbutton");
     let state = "persistent-state-for-win-x7k2p";
     bind(&client, "vms", json!({"name": state}), "fast").await;
     let path = pvc_path("vms", state);
-let dry = json!({"dryRun": ["All"]});
+    let dry = json!({"dryRun": ["All"]});
     until("a refusal", async || {
         match send(&client, "DELETE", &path, &dry).await {
             Ok(_) => Err("accepted".into()),
@@ -53,7 +53,7 @@ let dry = json!({"dryRun": ["All"]});
     succeeds(&cluster, &["volumes", "keep"]).await;
     let pv = "/api/v1/persistentvolumes/vms";
     let dry = format!("{pv}?dryRun=All");
-let reset = json!({"spec": {"persistentVolumeReclaimPolicy": "Delete"}});
+    let reset = json!({"spec": {"persistentVolumeReclaimPolicy": "Delete"}});
     let velero = Some("system:serviceaccount:openshift-adp:velero");
     send_as(&client, velero, "PATCH", &dry, &reset)
         .await

@@ -79,7 +79,7 @@ async fn a_limited_user_switches_to_any_namespace_that_they_may_read() {
     // a permission that is granted later works when the namespace is selected again
     let folder = cluster.folder.path();
     let arguments = ["overview", "--context", "nsuser", "-n", "closed"];
-let kubeconfig = folder.join("kubeconfig");
+    let kubeconfig = folder.join("kubeconfig");
     let screen = &mut Screen::with_kubeconfig(&arguments, folder, Some(&kubeconfig));
     expect(screen, "", "cannot list pods in namespace closed");
     allow(&cluster, "nsuser", "closed").await;

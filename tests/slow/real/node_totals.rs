@@ -23,7 +23,7 @@ fn pod_specs() -> [Value; 5] {
     let mut sidecar = container("sidecar", "100m", "64Mi");
     sidecar["restartPolicy"] = json!("Always");
     let limited = container("a", "500m", "256Mi");
-let unlimited = container("b", "", "");
+    let unlimited = container("b", "", "");
     [
         json!({"containers": [limited, unlimited]}),
         json!({"containers": [container("a", "", "1Gi"), container("b", "250m", "")]}),

@@ -45,7 +45,7 @@ async fn a_new_token_renews_the_login_and_the_console_follows() {
     fs::create_dir(home.path().join("bin")).unwrap();
     std::os::unix::fs::symlink(oc, home.path().join("bin/oc")).unwrap();
     let own = home.path().join("kubeconfig");
-let other = home.path().join("other");
+    let other = home.path().join("other");
     let valid = fs::read_to_string(cluster.folder.path().join("kubeconfig")).unwrap();
     fs::write(
         &own,

@@ -46,7 +46,7 @@ async fn roll_out_twice(cluster: &Cluster, plural: &str, name: &str) {
     }
     let meta = json!({"name": name, "annotations": {"kubernetes.io/change-cause": "first"}});
     let all = format!("{APPS}/{plural}");
-let path = format!("{APPS}/{plural}/{name}");
+    let path = format!("{APPS}/{plural}/{name}");
     let observed = async |generation: i64| {
         until(name, async || {
             let found = get(cluster, &path).await;
@@ -211,7 +211,7 @@ async fn an_install_plan_is_approved_only_as_shown() {
 
     let (mut screen, _state) = console(&cluster, "admin");
     let path = format!("{OLM}/installplans/lvms");
-let row = ("installplans", "lvms");
+    let row = ("installplans", "lvms");
     let entry = "approve the InstallPlan";
     review(&mut screen, row, entry, &["installs CSV helper.v0.3.0"]);
     let other = json!({"spec": {"clusterServiceVersionNames": ["lvms-operator.v2.0.0"]}});

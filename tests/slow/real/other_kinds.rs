@@ -76,7 +76,7 @@ async fn crds_are_watched_from_installation_to_removal() {
 
     for nth in 0..KINDS {
         let path = format!("{}/one", things(nth));
-let patch = json!({"spec": {"size": "large"}});
+        let patch = json!({"spec": {"size": "large"}});
         cluster
             .request("PATCH", &path, MERGE, &patch)
             .await

@@ -35,8 +35,8 @@ pub fn shared_objects() -> Vec<(String, Value)> {
         ));
         for zone in ZONES {
             let name = format!("{namespace}-{zone}");
-let modes = ["ReadWriteMany"];
-let size = json!({"storage": "1Gi"});
+            let modes = ["ReadWriteMany"];
+            let size = json!({"storage": "1Gi"});
             let volume = json!({"metadata": {"name": name}, "spec": {
                 "accessModes": modes, "capacity": size, "csi": {"driver": "disk.example", "volumeHandle": name},
                 "nodeAffinity": {"required": {"nodeSelectorTerms": [label_in(ZONE, zone)]}},
@@ -76,10 +76,10 @@ impl RandomCluster {
         let mut pods = Vec::new();
         for app in 0..apps {
             let namespace = pick(rng, &NAMESPACES);
-let spec = pod_spec(rng, app, apps);
+            let spec = pod_spec(rng, app, apps);
             // every second workload has a pod on the node that is lost
             let first = app % 2 * rng.usize(..nodes.len());
-let stride = pick(rng, &[0, 1, 1, 1]);
+            let stride = pick(rng, &[0, 1, 1, 1]);
             for nth in 0..rng.usize(1..=3) {
                 let name = format!("s{seed}-app{app}-{nth}");
                 let labels =

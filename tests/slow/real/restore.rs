@@ -240,7 +240,7 @@ async fn a_pvc_that_does_not_get_the_data_is_a_failure() {
     );
 
     let arguments = ["media/library", "--as", "second"];
-let path = format!("{}/second", pvcs("media"));
+    let path = format!("{}/second", pvcs("media"));
     let (output, _) = tokio::join!(
         restore(&cluster, &arguments),
         bind(&cluster, &path, Some("spare"))

@@ -74,7 +74,7 @@ async fn a_key_is_revealed_unless_the_secret_or_the_permission_has_changed() {
     press(screen, ESC, "▶ password");
 
     let login = format!("{SECRETS}/login");
-let change = json!({"stringData": {"password": "Yw55second"}});
+    let change = json!({"stringData": {"password": "Yw55second"}});
     cluster
         .request("PATCH", &login, MERGE, &change)
         .await

@@ -44,7 +44,7 @@ async fn what_rendered_validly_is_still_accepted_after_each_offered_patch() {
         add_namespace(&cluster, site, json!({})).await;
     }
     let mut offered = 0;
-let mut for_others = 0;
+    let mut for_others = 0;
     for seed in 0..4 {
         let mut rng = fastrand::Rng::with_seed(seed);
         let mut sizes = [300, 600, 900];
@@ -52,7 +52,7 @@ let mut for_others = 0;
         let layout = Layout::new(sizes).unwrap();
         for _ in 0..8 {
             let site = SITES[rng.usize(..SITES.len())];
-let list = ["requests", "limits"][rng.usize(..2)];
+            let list = ["requests", "limits"][rng.usize(..2)];
             let change = match rng.bool() {
                 true => format!("resources.{list}.memory={}Mi", rng.u32(1..12) * 100),
                 false => format!("resources.{list}.cpu={}m", rng.u32(1..9) * 100),

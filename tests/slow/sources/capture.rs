@@ -94,7 +94,7 @@ fn a_capture_gives_the_same_diagnoses_as_the_live_lab() {
         diagnoses_without_numbers(&again)
     );
     let live = incidents(&live);
-let again = incidents(&again);
+    let again = incidents(&again);
     assert!(live.len() > 10, "{live:?}");
     assert_eq!(live, again);
     // An existing capture is not overwritten.
@@ -130,7 +130,7 @@ fn a_killed_capture_is_no_dump_and_the_next_one_replaces_it() {
     let _lab = serve(folder.path());
     let dir = folder.path().join("capture");
     let staging = dir.join(".redbutton-incomplete");
-let path = dir.to_str().unwrap();
+    let path = dir.to_str().unwrap();
     let kill_while_listing = || {
         std::fs::remove_dir_all(&dir).ok();
         let mut capture = program(folder.path(), &["capture", path]).spawn().unwrap();

@@ -135,7 +135,7 @@ fn connections_and_failures_are_logged_without_credentials() {
         ("pve/second", "password"),
     ] {
         let source = format!("source={source:?}");
-let auth = format!("auth={auth:?}");
+        let auth = format!("auth={auth:?}");
         assert_line(&log, &["INFO", "connecting", &source, &auth]);
     }
     assert_line(&log, &["INFO", "source is live", "k8s"]);

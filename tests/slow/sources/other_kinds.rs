@@ -162,7 +162,7 @@ async fn self_heal_cause(managed_fields: Value) -> Value {
 async fn self_heal_conflict_names_the_other_field_manager() {
     let entry = |manager: &str, field: &str, time: &str| json!({"manager": manager, "time": time, "fieldsV1": {"f:spec": {field: {}}}});
     let recently = "2026-03-01T11:59:00Z";
-let long_ago = "2026-01-01T00:00:00Z";
+    let long_ago = "2026-01-01T00:00:00Z";
     let argo = entry("argocd-controller", "f:template", "2026-03-01T11:58:00Z");
     for (other, expected) in [
         (

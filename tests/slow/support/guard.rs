@@ -14,7 +14,7 @@ fn cases() -> Vec<(String, Value, &'static str, bool)> {
     let labelled = |key: &str, value: &str| json!({"labels": {key: value}});
     let two_owners = json!({"ownerReferences": [owner("v1", "Pod", "web"), owner("apps/v1", "Deployment", "web")]});
     let cron = "cdi.kubevirt.io/dataImportCron";
-let clone = "cdi.kubevirt.io/OwnedByUID";
+    let clone = "cdi.kubevirt.io/OwnedByUID";
     let fallback = "cdi-clone-from-snapshot-source-host-assisted-fallback-pvc";
     let assistant = labelled("app.kubernetes.io/component", "affinity-assistant");
     let left_alone = [
@@ -141,7 +141,7 @@ pub async fn bind(client: &kube::Client, namespace: &str, metadata: Value, class
     let spec = json!({"accessModes": ["ReadWriteOnce"], "capacity": size, "persistentVolumeReclaimPolicy": "Delete", "storageClassName": class, "csi": csi, "claimRef": claim});
     create(PVS, json!({"metadata": {"name": namespace}, "spec": spec})).await;
     let status = format!("{PVS}/{namespace}/status");
-let bound = json!({"status": {"phase": "Bound"}});
+    let bound = json!({"status": {"phase": "Bound"}});
     send(client, "PATCH", &status, &bound).await.unwrap();
 }
 
@@ -215,7 +215,7 @@ pub async fn check_refusals(client: &kube::Client, redbutton: impl AsyncFn(&[&st
 
     let (namespace, name, _) = bound.last().unwrap();
     let pv = format!("{PVS}/{namespace}");
-let pvc = format!("{namespace}/{name}");
+    let pvc = format!("{namespace}/{name}");
     let message = format!(
         "this would delete the data of PVC {pvc}. Keep its volume first: redbutton volumes keep {pvc}"
     );

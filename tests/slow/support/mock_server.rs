@@ -68,7 +68,7 @@ impl MockServer {
             let mut connections = JoinSet::new();
             while let Ok((stream, _)) = listener.accept().await {
                 let tls = tls.clone();
-let respond = respond.clone();
+                let respond = respond.clone();
                 connections.spawn(async move {
                     match tls {
                         Some(tls) => serve(tls.accept(stream).await?, respond).await,
@@ -102,7 +102,7 @@ async fn serve(
     respond: Arc<Respond>,
 ) -> io::Result<()> {
     let mut stream = BufReader::new(stream);
-let mut request = String::new();
+    let mut request = String::new();
     while !request.ends_with("\r\n\r\n") {
         if stream.read_line(&mut request).await? == 0 {
             return Ok(());

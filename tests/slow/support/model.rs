@@ -30,7 +30,7 @@ impl ScriptedModel {
 
     fn showing(description: Response, responses: Vec<Response>) -> Self {
         let runtime = Runtime::new().unwrap();
-let count = AtomicUsize::new(0);
+        let count = AtomicUsize::new(0);
         let server = runtime.block_on(MockServer::start(move |request| {
             if request.starts_with(SHOW) {
                 return description.clone();

@@ -85,9 +85,9 @@ fn workloads_pods_and_nodes() {
     let mut session = Session::open("");
     session.screen.break_glass("a walk through the actions");
     let deleted = pod(&session, "prowlarr-");
-let evicted = pod(&session, "radarr-");
+    let evicted = pod(&session, "radarr-");
     let deleted_path = format!("{MEDIA}/pods/{deleted}");
-let evicted_path = format!("{MEDIA}/pods/{evicted}");
+    let evicted_path = format!("{MEDIA}/pods/{evicted}");
     let node = "/api/v1/nodes/wow-ocp-node4";
     run_steps(
         &mut session,

@@ -99,7 +99,7 @@ fn without_an_assistant_the_key_shows_how_to_configure_one() {
 fn nothing_is_sent_without_consent_and_a_question_can_be_cancelled() {
     let mut session = with_model();
     let question = file(&session, "question");
-let pid = file(&session, "pid");
+    let pid = file(&session, "pid");
     diagnose(&mut session.screen);
     session.screen.send("A");
     session.screen.wait("Send to    the command `model`");

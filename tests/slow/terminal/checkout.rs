@@ -21,7 +21,7 @@ fn the_console_asks_once_and_stores_only_a_clone_of_the_repository() {
     };
     let home = tempfile::tempdir().unwrap();
     let state = home.path();
-let folder = home.path().join("lab");
+    let folder = home.path().join("lab");
     let dir = folder.to_str().unwrap();
     let serve = ["lab", "serve", "--git", "--fault=oom", "--dir", dir];
     let mut lab = Screen::open(&serve, state);
@@ -32,7 +32,7 @@ let folder = home.path().join("lab");
     let (settings, entry) = complete.split_once("[[repository]]").unwrap();
     let before = format!("\u{feff}# Mine\n{settings}# The end\n").replace('\n', "\r\n");
     let file = state.join("dotfile.toml");
-let link = state.join("config.toml");
+    let link = state.join("config.toml");
     fs::write(&file, &before).unwrap();
     fs::set_permissions(&file, Permissions::from_mode(0o640)).unwrap();
     symlink("dotfile.toml", &link).unwrap();

@@ -49,7 +49,7 @@ fn a_forward_is_listed_outlives_a_context_switch_and_is_stopped() {
     screen.send(&format!("\u{15}{taken}:8080\r"));
     screen.wait("1 forward ");
     let arguments = file(&session, "arguments");
-let pid = file(&session, "pid");
+    let pid = file(&session, "pid");
     let start = "port-forward --address=127.0.0.1 --namespace=homer deploy/homer ";
     let local = arguments
         .strip_prefix(start)

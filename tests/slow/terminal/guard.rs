@@ -198,7 +198,7 @@ fn a_volume_whose_data_another_pv_has_is_not_freed() {
         json!({"local": {"path": path}, "nodeAffinity": {"required": {"nodeSelectorTerms": [term]}}})
     };
     let node2 = "wow-ocp-node2";
-let node3 = "wow-ocp-node3";
+    let node3 = "wow-ocp-node3";
     let pairs = [
         (csi("h1", "a"), csi("h1", "b"), true),
         (csi("h2", "c"), nfs("nas", "/tank/c/"), true),

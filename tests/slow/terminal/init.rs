@@ -144,7 +144,7 @@ fn service(key: &str, app: &str, (name, port): (&str, u16)) -> Value {
 fn without_a_terminal_it_reports_and_contacts_nothing_that_it_found() {
     let user = User::new();
     let thanos = user.thanos();
-let repository = user.clone_repository();
+    let repository = user.clone_repository();
     let rule = |path: &str, name: &str| json!({"path": path, "pathType": "Prefix", "backend": {"service": {"name": name, "port": {"number": 80}}}});
     let paths = [
         rule("/grafana", "obs-grafana"),
@@ -229,7 +229,7 @@ let repository = user.clone_repository();
 fn an_interrupted_setup_continues_and_a_finished_one_changes_nothing() {
     let user = User::new();
     let thanos = user.thanos();
-let repository = user.clone_repository();
+    let repository = user.clone_repository();
     let own = "# mine\nmouse = true # yes\n\n[glass]\nminutes   = 5\n# the end\n";
     let dotfile = user.home.path().join("dotfile.toml");
     fs::write(&dotfile, own).unwrap();
@@ -376,7 +376,7 @@ fn an_entry_that_fails_is_repaired_in_place() {
     let user = User::new();
     let (argo, fingerprint, _) = user.world.lab.argocd(false);
     let token = user.lab_file("argocd-token");
-let old = ["AB"; 32].join(":");
+    let old = ["AB"; 32].join(":");
     let (username, password) = user.world.lab.argocd_login();
     let entry = |fingerprint: &str, moved: &str, login: &str| {
         format!(

@@ -29,7 +29,7 @@ fn the_log_of_a_deployment_follows_a_pod_that_is_replaced() {
 #[test]
 fn the_logs_of_a_dump_are_merged_by_time_and_masked() {
     let dump = tempfile::tempdir().unwrap();
-let state = tempfile::tempdir().unwrap();
+    let state = tempfile::tempdir().unwrap();
     let logs = [
         (
             "web-0",

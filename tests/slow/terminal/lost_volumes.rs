@@ -279,7 +279,7 @@ fn the_disk_of_a_vm_comes_back_although_its_data_volume_was_recreated() {
 #[test]
 fn a_snapshot_is_swapped_in_under_self_heal_and_the_displaced_volume_is_never_chosen() {
     let session = Session::with_working_nas();
-let pvc = "media/sonarr-config";
+    let pvc = "media/sonarr-config";
     let damaged = session.volume_of(pvc, "");
     session.snapshot(pvc, "truenas-nfs");
     session.expect(

@@ -31,7 +31,7 @@ fn quit(mut screen: Screen) {
 /// Uses two contexts, while another console is open on the first.
 fn work(world: &World) {
     let mut screen = console(world, &[]);
-let mut other = console(world, &[]);
+    let mut other = console(world, &[]);
     screen.wait("lab-admin");
     other.wait("lab-admin");
     expect(&mut screen, ":pods -n media\roname\r", "by NAME ↑");

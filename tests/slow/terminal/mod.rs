@@ -271,7 +271,7 @@ fn closing_the_terminal_ends_the_program() {
     let mut parser = vt100::Parser::new(40, 120, 0);
     let mut wait_for = |text| {
         let mut buffer = [0; 8192];
-let deadline = std::time::Instant::now() + pty::TIMEOUT;
+        let deadline = std::time::Instant::now() + pty::TIMEOUT;
         while !parser.screen().contents().contains(text) {
             // A read returns within a minute, when the clock is drawn.
             assert!(

@@ -18,7 +18,7 @@ const CONFIG_MAPS: &str = "/api/v1/namespaces/media/configmaps";
 
 fn console(world: &World, context: &str) -> Screen {
     let folder = world.folder.path();
-let arguments = ["--context", context];
+    let arguments = ["--context", context];
     let mut screen = Screen::with_kubeconfig(&arguments, folder, Some(&folder.join("kubeconfig")));
     block_in_place(|| screen.wait(&format!("lab-{context}")));
     screen

@@ -110,7 +110,7 @@ fn a_copy_beside_the_original_runs_no_application_and_has_no_tracking() {
 #[test]
 fn a_pvc_in_use_gets_the_copy_and_its_volume_is_kept() {
     let session = backed_up();
-let pvc = "uptime-kuma/uptime-kuma-data";
+    let pvc = "uptime-kuma/uptime-kuma-data";
     let damaged = session.volume_of(pvc, "");
     session.expect(
         "volumes restore --backup kuma",
@@ -129,7 +129,7 @@ let pvc = "uptime-kuma/uptime-kuma-data";
 #[test]
 fn the_guard_lets_a_restore_replace_a_volume_that_is_not_kept_yet() {
     let mut session = backed_up();
-let pvc = "uptime-kuma/uptime-kuma-data";
+    let pvc = "uptime-kuma/uptime-kuma-data";
     let damaged = session.volume_of(pvc, "");
     // an open console would keep it at once
     session.screen = session.command(&["--version"]);

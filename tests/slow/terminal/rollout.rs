@@ -78,7 +78,7 @@ fn git_comes_first_and_a_revert_by_hand_is_noticed() {
     session.patch(HOMER, &next);
     session.until("the rollout", HOMER, |homer| {
         let meta = &homer.unwrap()["metadata"];
-let status = &homer.unwrap()["status"];
+        let status = &homer.unwrap()["status"];
         status["observedGeneration"] == meta["generation"] && status["readyReplicas"] == 1
     });
     let screen = &mut session.screen;

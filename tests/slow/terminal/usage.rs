@@ -107,7 +107,7 @@ fn wait_rows(screen: &mut Screen, rows: &[(&str, &str)]) {
 #[test]
 fn shares_are_sorted_and_tell_no_limit_no_request_and_no_metrics_apart() {
     let state = tempfile::tempdir().unwrap();
-let dump = tempfile::tempdir().unwrap();
+    let dump = tempfile::tempdir().unwrap();
     write_dump(dump.path());
     let source = ["--dump", dump.path().to_str().unwrap()];
     let screen = &mut Screen::open(&source, state.path());

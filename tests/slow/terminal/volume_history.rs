@@ -204,7 +204,7 @@ fn a_console_sees_the_last_moment_of_a_kept_volume() {
 fn data_that_was_in_use_when_last_seen_is_lost_and_other_data_is_removed() {
     let shop = Shop::without_console();
     let pv = shop.deploy();
-let spare = shop.add_pvc("spare");
+    let spare = shop.add_pvc("spare");
     shop.run("diagnose -n shop");
     shop.destroy(&pv);
     shop.delete(&format!("{PVCS}/spare"));

@@ -97,10 +97,11 @@ pub(crate) async fn run(args: &CaptureArgs, ctx: &Ctx, secrets: &SecretAccess) -
         // The logs take more memory than anything else, so they go before the lists are read.
         let logs = write_logs(&mut output, std::mem::take(&mut snapshot.logs))?;
         let mut kinds = 0;
-let mut missing = 0;
+        let mut missing = 0;
         if let Some(reader) = &reader {
             (kinds, missing) = write_objects(&mut output, &snapshot, reader).await?;
-            let (other_kinds, others_missing) = write_other_kinds(&mut output, &snapshot, reader).await?;
+            let (other_kinds, others_missing) =
+                write_other_kinds(&mut output, &snapshot, reader).await?;
             kinds += other_kinds;
             missing += others_missing;
             let usage = write_usage(&mut output, &snapshot, reader);
@@ -144,7 +145,7 @@ async fn write_objects(
     reader: &KubeReader,
 ) -> Result<(usize, usize), FileError> {
     let mut kinds = 0;
-let mut missing = 0;
+    let mut missing = 0;
     for kind in Kind::ALL {
         if matches!(
             snapshot.inventory.freshness(*kind),
@@ -196,7 +197,7 @@ async fn write_other_kinds(
     reader: &KubeReader,
 ) -> Result<(usize, usize), FileError> {
     let mut kinds = 0;
-let mut missing = 0;
+    let mut missing = 0;
     let lists =
         stream::iter(snapshot.inventory.discovered_kinds()).map(|(kind, state)| async move {
             let is_empty = snapshot
@@ -239,7 +240,7 @@ let mut missing = 0;
 /// failed reads.
 async fn applications(snapshot: &Snapshot, ctx: &Ctx) -> (BTreeMap<Text, Vec<Captured>>, usize) {
     let mut captured = BTreeMap::<Text, Vec<_>>::new();
-let mut unread = 0;
+    let mut unread = 0;
     let record = snapshot.inventory.read_record();
     for instance in &ctx.config.argocd {
         let is_of_instance = |app: &&App| app.via == AppVia::Api && *app.instance == instance.name;
@@ -282,9 +283,11 @@ let mut unread = 0;
 
 /// Says why no alerts were read, if there is a server.
 fn print_missing_alerts(snapshot: &Snapshot) {
-let monitoring = snapshot.inventory.monitoring();
-if monitoring.alerts.is_some() { return; }
-for (server, status) in monitoring.servers() {
+    let monitoring = snapshot.inventory.monitoring();
+    if monitoring.alerts.is_some() {
+        return;
+    }
+    for (server, status) in monitoring.servers() {
         if let SourceState::Refused { why, .. }
         | SourceState::Unreachable { why, .. }
         | SourceState::Limited { why, .. } = &status.state

@@ -93,7 +93,7 @@ impl Output {
         let name = resource.replace(['/', '\\'], "_");
         let path = self.path(&format!("{OBJECTS}/{name}.json"));
         let version = json!(api_version);
-let list = json!(format!("{kind}List"));
+        let list = json!(format!("{kind}List"));
         let start = || {
             let mut writer = create_private(&path)?;
             write!(

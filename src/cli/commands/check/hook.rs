@@ -202,7 +202,7 @@ async fn confirm_loss(
         Exit::Critical
     };
     let context = losses.context.clone();
-let rules = ctx.rules()?;
+    let rules = ctx.rules()?;
     if let Some(reason) = ctx.read_only_by_choice(&context) {
         return Err(refuse(&format!("read-only: {reason}")));
     }

@@ -44,7 +44,7 @@ pub(super) fn unusable(config: &Config) -> Vec<Invalid> {
     }
     // the journal's files are created when they are first written, so they may be missing
     let journal = &config.journal;
-let field = Field::top("journal");
+    let field = Field::top("journal");
     let mut report = |key: &str, path: &Path, error: Option<std::io::Error>| {
         let error = error.filter(|err| err.kind() != std::io::ErrorKind::NotFound);
         found.extend(error.map(|err| field.at(key).invalid(format!("{}: {err}", path.display()))));

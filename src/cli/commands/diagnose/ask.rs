@@ -79,7 +79,7 @@ fn obtain_consent(
     is_agreed: bool,
 ) -> Result<(), NoSuggestion> {
     let text = question.text();
-let destination = assistant.destination();
+    let destination = assistant.destination();
     complain!("----- The question -----");
     complain!("{}", text.trim_end());
     complain!("----- End of the question -----");

@@ -35,7 +35,7 @@ pub(super) fn text(suggestion: &Suggestion) -> String {
     }
     for quote in &suggestion.quotes {
         let mark = if quote.is_found() { "✔ " } else { "✖ " };
-let label = quote.status.label();
+        let label = quote.status.label();
         line(mark, &format!("{label}: {}: \"{}\"", quote.id, quote.text));
     }
     if !suggestion.explanation.is_empty() {
@@ -76,7 +76,7 @@ pub(super) fn section(suggestion: &Suggestion) -> String {
     let object = &suggestion.object;
     if !object.name.is_empty() {
         let name = code(&object.name);
-let label = text(&object.status.label());
+        let label = text(&object.status.label());
         let _ = writeln!(out, "\nFix at {name} ({label})");
     }
     if !suggestion.quotes.is_empty() {
@@ -84,7 +84,7 @@ let label = text(&object.status.label());
     }
     for quote in &suggestion.quotes {
         let label = text(&quote.status.label());
-let id = code(&quote.id);
+        let id = code(&quote.id);
         let _ = writeln!(out, "- {label}: {id}: {}", code(&quote.text));
     }
     if !suggestion.explanation.is_empty() {
@@ -94,13 +94,13 @@ let id = code(&quote.id);
         let _ = writeln!(out, "\nStep {}: {}", index + 1, text(&step.text));
         if let Some(command) = &step.command {
             let label = text(&command.label());
-let lines = block("", command.line.lines());
+            let lines = block("", command.line.lines());
             let _ = write!(out, "\nCommand ({label}):\n\n{lines}");
         }
     }
     for edit in &suggestion.edits {
         let object = code(&edit.object);
-let label = text(&edit.status.label());
+        let label = text(&edit.status.label());
         let _ = writeln!(out, "\nEdit {object} ({label}):\n");
         for change in &edit.changes {
             let _ = writeln!(out, "- {}", code(change));

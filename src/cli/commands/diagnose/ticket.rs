@@ -17,7 +17,7 @@ const MAX_EVIDENCE: usize = 8;
 /// Formats an incident as a list item.
 pub(super) fn incident(incident: &Incident) -> String {
     let title = text(&incident.title);
-let label = text(&incident.cause_label());
+    let label = text(&incident.cause_label());
     let mut out = format!("- **{title}** ({label})");
     if !incident.evidence.is_empty() {
         let _ = write!(out, "\n  - {}", code(&incident.evidence));
@@ -73,7 +73,7 @@ pub(super) fn diagnosis(diagnosis: &Diagnosis, inventory: &Inventory) -> String 
     }
     for check in &diagnosis.checks {
         let title = text(&check.title);
-let detail = text(&check.detail);
+        let detail = text(&check.detail);
         let _ = writeln!(out, "| {title} | {} | {detail} |", mark(check.result));
     }
     out

@@ -70,8 +70,8 @@ pub(super) fn check(inventory: &Inventory, checklist: &mut Checklist) {
 /// permission is only a note.
 fn other_kinds(inventory: &Inventory, checklist: &mut Checklist) {
     let mut listed = 0;
-let mut forbidden = 0;
-let mut too_large = Vec::new();
+    let mut forbidden = 0;
+    let mut too_large = Vec::new();
     let mut failed = BTreeMap::<(String, &str), Vec<String>>::new();
     for (kind, state) in inventory.discovered_kinds() {
         match state {

@@ -25,8 +25,8 @@ pub(super) async fn report(ctx: &Ctx, snapshot: &Snapshot, checklist: &Checklist
     let responds =
         |state: &SourceState| matches!(state, SourceState::Live(_) | SourceState::Limited { .. });
     let mut names = Vec::new();
-let mut sources = Vec::new();
-let mut servers = Vec::new();
+    let mut sources = Vec::new();
+    let mut servers = Vec::new();
     for (id, status) in snapshot.inventory.sources.iter() {
         // each probe has a line of its own
         if responds(&status.state) && *id != SourceId::Probes {

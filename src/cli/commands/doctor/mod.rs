@@ -139,7 +139,11 @@ fn references(ctx: &Ctx) -> Vec<(String, &'static str, crate::config::SecretRef)
     }
     for (name, section) in ctx.config.monitoring() {
         for (secret_kind, secret) in [("token", &section.token), ("password", &section.password)] {
-if section.enabled && let Some(secret) = secret { out.push((name.to_owned(), secret_kind, secret.clone())); }
+            if section.enabled
+                && let Some(secret) = secret
+            {
+                out.push((name.to_owned(), secret_kind, secret.clone()));
+            }
         }
     }
     out

@@ -11,13 +11,13 @@ use crate::{
 /// Checks each server. A problem of one that is not configured is only a note.
 pub(super) fn check(ctx: &Ctx, inventory: &Inventory, checklist: &mut Checklist) {
     let context = &inventory.identity.context;
-let monitoring = inventory.monitoring();
+    let monitoring = inventory.monitoring();
     if ctx.globals.dump.is_some() {
         return;
     }
     for (server, status) in monitoring.servers() {
         let section = server.word();
-let config = configured(ctx, context, server);
+        let config = configured(ctx, context, server);
         let name = format!("{} {}", server.name(), status.address);
         let name = name.trim_end();
         let (why, advice) = match &status.state {

@@ -117,7 +117,9 @@ impl ConfigEntry {
             }
         }
         // the comments of a removed key move above the address
-        if !comments.is_empty() && let Some(mut url) = table.key_mut("url") {
+        if !comments.is_empty()
+            && let Some(mut url) = table.key_mut("url")
+        {
             let own = raw(url.leaf_decor().prefix()).to_owned();
             url.leaf_decor_mut().set_prefix(comments + &own);
         }
@@ -151,7 +153,9 @@ pub(super) fn replace(table: &mut dyn TableLike, key: &str, item: Item) {
         return;
     };
     let old = mem::replace(slot, item);
-    if let Some(old) = old.as_value() && let Some(new) = slot.as_value_mut() {
+    if let Some(old) = old.as_value()
+        && let Some(new) = slot.as_value_mut()
+    {
         *new.decor_mut() = old.decor().clone();
     }
 }

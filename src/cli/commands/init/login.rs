@@ -61,7 +61,7 @@ pub(super) async fn ask(
     }
     let earlier = |key: &str| entry.text(key).map(str::to_owned);
     let token_id = earlier("token-id");
-let username = earlier("username");
+    let username = earlier("username");
     if method != "unchanged" {
         entry.remove(&LOGIN_KEYS);
     }

@@ -19,7 +19,11 @@ pub(super) async fn offer(setup: &mut Setup) -> Result<(), InitError> {
     setup.checklist.note(
         "a model can suggest a cause where the rules find none. Nothing is sent until you ask, and you see the first question",
     );
-    let choices = if setup.prompter.can_ask {setup::available().await} else {return Ok(());};
+    let choices = if setup.prompter.can_ask {
+        setup::available().await
+    } else {
+        return Ok(());
+    };
     if choices.is_empty() {
         setup.checklist.note(
             "neither pi, llm nor a local Ollama was found. For another model, add [assistant] to the configuration",

@@ -52,7 +52,7 @@ impl Prompter {
             return Err(InitError::Skipped);
         }
         let listed = words.join(", ");
-let default = words.first().copied().unwrap_or(SKIP);
+        let default = words.first().copied().unwrap_or(SKIP);
         let question = format!("  {} ({listed}) [{default}]: ", clean(question));
         // an empty answer is the start of the first word
         let word_of = |typed: &str| {
@@ -99,7 +99,7 @@ fn read_word(question: &str, is_expected: impl Fn(&str) -> bool) -> Result<Strin
     let mut out = io::stderr();
     write!(out, "{question}")?;
     let mut typed = String::new();
-let mut shown = 0;
+    let mut shown = 0;
     for byte in io::stdin().lock().bytes() {
         match byte? {
             b'\r' | b'\n' => return Ok(typed.trim().to_owned()),

@@ -78,7 +78,7 @@ pub(super) async fn monitoring(
 ) -> Result<(), InitError> {
     heading(server.name());
     let backend = Backend::Monitoring(server);
-let section = server.word();
+    let section = server.word();
     let is_in_file = setup
         .ctx
         .config
@@ -120,8 +120,8 @@ fn find(setup: &Setup, backend: &Backend) -> Vec<FoundAddress> {
     found.truncate(count);
     for address in &found {
         let url = &address.url;
-let kind = address.kind.as_str();
-let key = &address.key;
+        let kind = address.kind.as_str();
+        let key = &address.key;
         let Some((local, remote)) = address.forward else {
             setup.checklist.note(&format!("found {url} ({kind} {key})"));
             continue;
@@ -260,7 +260,8 @@ async fn test_and_save(
     entry: &mut ConfigEntry,
 ) -> Result<TestResult, InitError> {
     // the monitoring of one cluster must not show in another, nor get its token
-    if let Backend::Monitoring(_) = &entry.backend && let Some(context) = setup.context()
+    if let Backend::Monitoring(_) = &entry.backend
+        && let Some(context) = setup.context()
         && !entry.has("contexts")
         && (!entry.is_stored || entry.has("cluster-token"))
     {

@@ -66,11 +66,11 @@ pub(super) fn argocd_account(server: Option<&FoundAddress>, operator: Option<&st
             r#"{"data":{"accounts.redbutton":"apiKey"}}"#,
         ),
     };
-let login = if is_openshift && operator.is_some() {
-"--sso --grpc-web   # as a member of the group cluster-admins"
-} else {
-"--grpc-web   # as an administrator"
-};
+    let login = if is_openshift && operator.is_some() {
+        "--sso --grpc-web   # as a member of the group cluster-admins"
+    } else {
+        "--grpc-web   # as an administrator"
+    };
     format!(
         r#"Argo CD: create an account that can read, and its token
   {tool} -n {namespace} patch {object} --type merge \

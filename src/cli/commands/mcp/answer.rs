@@ -60,7 +60,7 @@ impl Pages {
     /// is longer than a page is split.
     pub(super) fn new(text: &str, max_bytes: usize) -> Self {
         let mut pages = Vec::new();
-let mut page = String::new();
+        let mut page = String::new();
         for line in Masked::printed(text).trim_end().lines() {
             // a diff needs its tabs
             let cells: Vec<_> = line.split('\t').map(clean_whole).collect();

@@ -46,7 +46,7 @@ fn storage(profile: &Profile) -> Vec<String> {
     let media = &profile.media;
     if !media.server.is_empty() {
         let server = &media.server;
-let path = &media.path;
+        let path = &media.path;
         rules.push(format!(
             "The library at {server}:{path} must never be deleted."
         ));

@@ -59,7 +59,7 @@ impl Server {
         let page = serde_json::from_value::<Option<usize>>(arguments.remove(PAGE).into());
         let page = page.map_err(|err| ToolError::arguments(format!("`{PAGE}`: {err}")))?;
         let page = page.unwrap_or(1);
-let question = (reader.name, arguments.clone());
+        let question = (reader.name, arguments.clone());
         if page != 1
             && let Some(pages) = self.kept(&question)
         {
@@ -67,7 +67,7 @@ let question = (reader.name, arguments.clone());
         }
         let _permit = self.reads.acquire().await;
         let shared = self.shared.clone();
-let runtime = Handle::current();
+        let runtime = Handle::current();
         // A diagnosis computes for long, and must not delay the watches.
         let task = spawn_blocking(move || {
             let answer = reader.answer(&shared, arguments);
@@ -120,7 +120,7 @@ impl ServerHandler for Server {
         context: RequestContext<RoleServer>,
     ) -> Result<CallToolResponse, ErrorData> {
         let name = &*request.name;
-let arguments = request.arguments.unwrap_or_default();
+        let arguments = request.arguments.unwrap_or_default();
         let reader = self.readers.iter().find(|reader| reader.name == name);
         let result = match reader.copied() {
             Some(reader) => self.read(reader, arguments, context.ct.clone()).await,

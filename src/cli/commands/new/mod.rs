@@ -62,11 +62,15 @@ pub(crate) async fn run(command: &NewCommand, ctx: &Ctx) -> Exit {
         || ctx.globals.context.is_some();
     let context = context_name(&kube_settings(ctx));
     // a cluster is optional, but one that was asked for must open
-    let snapshot = if is_named || context.is_ok() {match gather(ctx).await {
+    let snapshot = if is_named || context.is_ok() {
+        match gather(ctx).await {
             Ok(snapshot) => Some(snapshot),
             Err(exit) if is_named => return exit,
             Err(_) => None,
-        }} else {None};
+        }
+    } else {
+        None
+    };
     if let Some(snapshot) = &snapshot {
         output::reads::warn(&snapshot.inventory);
     }

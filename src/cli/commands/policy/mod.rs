@@ -52,7 +52,11 @@ pub(crate) async fn run(args: &PolicyArgs, ctx: &Ctx) -> Exit {
     };
     let namespace = ctx.globals.namespace.clone();
     // a cluster that has failed would fail each further request, perhaps slowly
-    let reader = if snapshot.unread(&[]).is_none() { snapshot.reader() } else { None };
+    let reader = if snapshot.unread(&[]).is_none() {
+        snapshot.reader()
+    } else {
+        None
+    };
     let now = snapshot.now;
     let mut undeployed = Vec::new();
     let located = match &snapshot.manifests {
@@ -63,7 +67,7 @@ pub(crate) async fn run(args: &PolicyArgs, ctx: &Ctx) -> Exit {
         }
         None => {
             let inventory = snapshot.inventory.clone();
-let repo = args.repo.clone();
+            let repo = args.repo.clone();
             let evaluating = evaluate_with_repo(ctx, inventory, reader, namespace, repo, now);
             let what = "Kubernetes (roles, ConfigMaps and the names of Secrets)";
             Located {

@@ -142,7 +142,9 @@ impl Metrics<'_> {
     fn volumes(&self, out: &mut Exposition) {
         let mut gauge = out.gauge("pvc_used_ratio", "The used share of a PVC's file system.");
         for (key, usage) in self.inventory.volume_usage.iter() {
-            if self.includes(&key.namespace) && let Some(ratio) = usage.share() {
+            if self.includes(&key.namespace)
+                && let Some(ratio) = usage.share()
+            {
                 gauge.set(&pvc_labels(key), ratio);
             }
         }
@@ -214,7 +216,9 @@ impl Metrics<'_> {
             let key = &certificate.meta.key;
             let end = certificate.text("status.notAfter");
             let end = end.and_then(|text| text.parse().ok());
-            if self.includes(&key.namespace) && let Some(end) = end {
+            if self.includes(&key.namespace)
+                && let Some(end) = end
+            {
                 gauge.set(&labels(key), seconds(end));
             }
         }

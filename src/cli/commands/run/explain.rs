@@ -150,7 +150,7 @@ impl Impact {
         };
         lines.extend(note);
         let data = assessment.data();
-let needs = assessment.needs(judgement);
+        let needs = assessment.needs(judgement);
         let volumes = data.all_pvcs().map(|deleted| Volume {
             pvc: deleted.pvc.to_string(),
             backup: deleted.backup.status,
@@ -193,11 +193,11 @@ pub(super) fn print_text(
     broken_rules: &[BrokenRule<'_>],
 ) {
     let verdict = judgement.verdict.as_str();
-let tier = judgement.tier.as_str();
+    let tier = judgement.tier.as_str();
     say!("{verdict} ({tier}): {}", clean(&judgement.why));
     for part in &judgement.parts {
         let verdict = part.verdict.as_str();
-let tier = part.tier.as_str();
+        let tier = part.tier.as_str();
         say!(
             "  {verdict} ({tier}): {} — {}",
             clean(&part.command),

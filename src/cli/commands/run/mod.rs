@@ -113,7 +113,7 @@ async fn authorize(
     judgement: &Judgement,
 ) -> Result<ClearedCommand, Exit> {
     let line = &judgement.line;
-let reason = &judgement.why;
+    let reason = &judgement.why;
     let context = ctx.globals.context.as_deref().unwrap_or_default();
     let is_read_only = judgement.verdict == Verdict::Allowed && judgement.tier == Tier::Observe;
     let broken = broken_rules(line, &ctx.profile.command_rules);
@@ -190,16 +190,18 @@ let reason = &judgement.why;
             }
         }
     };
-if needs.confirmation && let Some(pattern) = args.learn.as_ref() {
-if needs.can_be_approved {
-match learn(ctx, pattern, "allowed at the shell") {
-Ok(()) => complain!("redbutton: approved from now on: {pattern}"),
-Err(err) => complain!("redbutton: {err}"),
-}
-} else {
-complain!("redbutton: not approved: {pattern} ({REACHES_DATA})");
-}
-}
+    if needs.confirmation
+        && let Some(pattern) = args.learn.as_ref()
+    {
+        if needs.can_be_approved {
+            match learn(ctx, pattern, "allowed at the shell") {
+                Ok(()) => complain!("redbutton: approved from now on: {pattern}"),
+                Err(err) => complain!("redbutton: {err}"),
+            }
+        } else {
+            complain!("redbutton: not approved: {pattern} ({REACHES_DATA})");
+        }
+    }
     Ok(authorized)
 }
 
@@ -257,7 +259,9 @@ fn check_can_ask(judgement: &Judgement, reason: &str) -> Result<(), Exit> {
         );
         return Err(Exit::Critical);
     }
-    if !judgement.shell && let Some(err) = subprocess::missing(line) {
+    if !judgement.shell
+        && let Some(err) = subprocess::missing(line)
+    {
         complain!("redbutton: {err}; nothing was run");
         return Err(Exit::Unreadable);
     }

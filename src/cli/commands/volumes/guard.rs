@@ -40,7 +40,11 @@ pub(super) struct GuardArgs {
 pub(super) async fn run(args: &GuardArgs, ctx: &Ctx) -> Result<Exit, Exit> {
     let snapshot = read(ctx).await?;
     let inventory = &snapshot.inventory;
-    let operation = if args.remove {Operation::UNGUARD_VOLUMES} else {Operation::GUARD_VOLUMES};
+    let operation = if args.remove {
+        Operation::UNGUARD_VOLUMES
+    } else {
+        Operation::GUARD_VOLUMES
+    };
     let exit = match plan_ways(ctx, &snapshot, operation, &[cluster(inventory)]) {
         Ok(mut plans) => match holder(inventory) {
             Some(app) if args.remove || Guard::of(inventory) != Guard::Holds => {
@@ -80,7 +84,11 @@ async fn with_git(
     let app = clean(app);
     complain!("Application {app} deploys the guard, so the change is committed and pushed first.");
     confirm::answer(&change, args.yes).map_err(|err| not_done(err.to_string(), err.exit()))?;
-    let placed = if args.remove {guard_in_git::take_out(ctx).await} else {guard_in_git::put(ctx).await};
+    let placed = if args.remove {
+        guard_in_git::take_out(ctx).await
+    } else {
+        guard_in_git::put(ctx).await
+    };
     let in_git = match placed {
         Ok(placed) => {
             say!("{}", clean(&placed.to_string()));

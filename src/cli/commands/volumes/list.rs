@@ -59,8 +59,12 @@ impl Row {
             None
         };
         let rebind = format!("`redbutton volumes rebind {}`", pv.meta.name());
-        let pvc_to_keep = if is_kept(pv) { None } else { bound_pvc(inventory, pv) };
-let note = match pvc_to_keep {
+        let pvc_to_keep = if is_kept(pv) {
+            None
+        } else {
+            bound_pvc(inventory, pv)
+        };
+        let note = match pvc_to_keep {
             _ if unkept.is_some() => "it had lost Retain, and its data was deleted".into(),
             _ if is_deleted => format!(
                 "only the journal has its PV, and its data may be gone: {rebind} creates the PV again"
@@ -101,7 +105,7 @@ let note = match pvc_to_keep {
 pub(super) async fn run(args: &ListArgs, ctx: &Ctx) -> Result<Exit, Exit> {
     let snapshot = read(ctx).await?;
     let inventory = &snapshot.inventory;
-let namespace = ctx.globals.namespace.as_deref();
+    let namespace = ctx.globals.namespace.as_deref();
     // `volumes free` forgets a vanished PV, and the acknowledgement of its loss a deleted one.
     let deleted = deleted_since_saved(inventory).filter(|pv| {
         let name = pv.meta.name();

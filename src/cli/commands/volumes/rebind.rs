@@ -145,7 +145,7 @@ fn describe(snapshot: &Snapshot, pv: &Arc<Volume>) -> String {
         .map(|(key, _)| key.to_string())
         .unwrap_or_default();
     let name = pv.meta.name();
-let size = pv.capacity.bytes();
+    let size = pv.capacity.bytes();
     let text = format!(
         "{name}  {pvc}, {size}, {}",
         describe_release(pv, Some(snapshot.now))

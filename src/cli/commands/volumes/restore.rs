@@ -73,7 +73,10 @@ impl RestoreArgs {
             .map(|name| ObjectRef::new(CONTENT, "", name));
         let backup = self.backup.iter().map(|name| {
             let found = backup::all(inventory).find(|backup| backup.meta.name() == name.as_str());
-            found.map_or_else(|| Kind::Backup.at(&Key::new("", name)), |backup| backup.reference())
+            found.map_or_else(
+                || Kind::Backup.at(&Key::new("", name)),
+                |backup| backup.reference(),
+            )
         });
         snapshot.chain(content).chain(backup).next()
     }
@@ -130,7 +133,11 @@ pub(super) async fn run(args: &RestoreArgs, ctx: &Ctx) -> Result<Exit, Exit> {
             .filter(|name| !name.is_empty())
             .map(Text::from),
         // A restore beside the original may start pods, so it is never chosen unasked.
-        placement: Some(if is_beside {Placement::Beside(args.name.clone())} else {Placement::InPlace}),
+        placement: Some(if is_beside {
+            Placement::Beside(args.name.clone())
+        } else {
+            Placement::InPlace
+        }),
         storage_class: args.storage_class.as_deref().map(Text::from),
     };
     let pvc = args.pvc.as_ref().map(|key| Kind::Claim.at(key));

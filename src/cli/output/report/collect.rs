@@ -131,7 +131,7 @@ impl Report {
     /// Returns each count as `3/4` with its label, except for kinds without objects.
     pub(crate) fn labelled_counts(&self) -> Vec<(String, String)> {
         let counts = &self.counts;
-let nodes = format!("{}s ready", self.node_noun);
+        let nodes = format!("{}s ready", self.node_noun);
         let all = [
             (nodes.as_str(), counts.blades),
             ("pods ready", counts.pods),
@@ -208,11 +208,14 @@ pub(crate) fn report(
     alerts: Option<&Alerts>,
 ) -> Report {
     let inventory = &snapshot.inventory;
-let only = ctx.globals.namespace.as_deref();
+    let only = ctx.globals.namespace.as_deref();
     let identity = &inventory.identity;
     let nodes = capacity::nodes(inventory, &ctx.profile);
-    let no_pods = if inventory.has_cluster() { snapshot
-        .unread(&[Kind::Pod]) } else { None };
+    let no_pods = if inventory.has_cluster() {
+        snapshot.unread(&[Kind::Pod])
+    } else {
+        None
+    };
     let mut unread = inventory.read_record().lines();
     unread.extend(unlisted_kinds(inventory));
     // a dump that lacks a kind records no reason for it

@@ -26,12 +26,20 @@ impl UpgradeList {
     pub(super) fn of(inventory: &Inventory, only: Option<&str>) -> Self {
         // The report names a cluster that cannot be read once, elsewhere.
         let is_unavailable = inventory.read_record().is_cluster_unavailable();
-        let mut found = if is_unavailable {of_hosts(inventory)} else {upgrades(inventory)};
+        let mut found = if is_unavailable {
+            of_hosts(inventory)
+        } else {
+            upgrades(inventory)
+        };
         if let Some(namespace) = only {
             found
                 .pending
                 .retain(|upgrade| upgrade.object.key.namespace == namespace);
-            let reason = if is_unavailable { None } else { operators_not_checked(inventory) };
+            let reason = if is_unavailable {
+                None
+            } else {
+                operators_not_checked(inventory)
+            };
             found.not_checked = reason.into_iter().collect();
         }
         let lines = found.pending.into_iter().map(|upgrade| UpgradeLine {

@@ -215,7 +215,13 @@ impl FileParts {
         if self.parts.iter().all(is_untouched) {
             return self.current.clone();
         }
-        let chosen = self.parts.iter().map(|part| if part.is_restored {&*part.earlier} else {&*part.current});
+        let chosen = self.parts.iter().map(|part| {
+            if part.is_restored {
+                &*part.earlier
+            } else {
+                &*part.current
+            }
+        });
         let text: String = chosen.collect();
         if text == documents(&self.earlier).concat() {
             return self.earlier.clone();

@@ -99,8 +99,8 @@ impl Restoration<'_> {
     }
 
     fn part_mut(&mut self, (file, at): PartIndex) -> &mut Part {
-    let (_, own) = &mut self.files[file];
-    &mut own.parts[at]
+        let (_, own) = &mut self.files[file];
+        &mut own.parts[at]
     }
 
     fn set(&mut self, parts: &[PartIndex], is_restored: bool) {

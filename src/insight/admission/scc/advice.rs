@@ -119,8 +119,10 @@ impl<'a> Sccs<'a> {
         let is_explained = self
             .get(super::DEFAULT_SCC)
             .is_some_and(|scc| !self.admits(scc, &privileges));
-        if !is_explained { return Vec::new(); }
-let remedies = self.all.iter().filter_map(|scc| {
+        if !is_explained {
+            return Vec::new();
+        }
+        let remedies = self.all.iter().filter_map(|scc| {
             let mut refused = privileges.clone();
             refused.retain(|privilege| !scc.allows(privilege, &self.ids));
             let was_tried = refusal.has_tried(scc.name);

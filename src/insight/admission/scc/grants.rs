@@ -102,9 +102,9 @@ impl Account<'_> {
 /// Returns the SCCs that the role of a binding allows, or `None` if the role was not read.
 fn bound_sccs(inventory: &Inventory, binding: &Custom, sccs: &[Scc<'_>]) -> Option<Vec<String>> {
     let kind = binding.text("roleRef.kind")?;
-let name = binding.text("roleRef.name")?;
-    if kind == "ClusterRole" && let Some(scc) = name
-        .strip_prefix(ROLE_PREFIX)
+    let name = binding.text("roleRef.name")?;
+    if kind == "ClusterRole"
+        && let Some(scc) = name.strip_prefix(ROLE_PREFIX)
     {
         return Some(vec![scc.into()]);
     }

@@ -145,7 +145,7 @@ fn a_critical_alert_makes_its_incident_critical_but_no_more_certain() {
 #[test]
 fn alerts_are_linked_again_only_after_a_change() {
     let mut inventory = cluster();
-let mut cache = AlertIncidents::default();
+    let mut cache = AlertIncidents::default();
     let mut scan = |names: &[&str]| {
         let alerts = names.iter().map(|name| alert(name));
         fire(&mut inventory, alerts.collect());

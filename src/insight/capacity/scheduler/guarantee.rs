@@ -215,7 +215,7 @@ type Needs = Vec<(usize, i64)>;
 impl<'p, 's, 'a> Proof<'p, 's, 'a> {
     fn new(contest: &'p Contest<'p, 's, 'a>, own: usize) -> Self {
         let simulation = contest.simulation;
-let group = &contest.groups[own];
+        let group = &contest.groups[own];
         let snapshot = simulation.snapshot;
         let request = &*group.request;
         let mut proof = Self {
@@ -390,7 +390,11 @@ let group = &contest.groups[own];
             .counts
             .iter()
             .filter(|(domain, _)| !usable.contains_key(*domain));
-        let minimum = if skew.lacks_domains() {Some(0)} else {unusable.map(|(_, count)| *count).min()};
+        let minimum = if skew.lacks_domains() {
+            Some(0)
+        } else {
+            unusable.map(|(_, count)| *count).min()
+        };
         minimum.map_or(!usable.is_empty(), |minimum| {
             let to_fill = usable
                 .keys()
@@ -512,7 +516,7 @@ let group = &contest.groups[own];
             .collect();
         let width = self.contest.simulation.snapshot.resources.len();
         let mut step = vec![0; width];
-let mut largest = vec![1; width];
+        let mut largest = vec![1; width];
         for &(resource, amount) in rivals.iter().flat_map(|(amounts, _)| *amounts) {
             step[resource] = gcd(step[resource], amount);
             largest[resource] = largest[resource].max(amount);

@@ -43,7 +43,11 @@ impl<'a> Snapshot<'a> {
 impl<'a> Request<'a> {
     fn new(snapshot: &Snapshot<'a>, pod: &'a Pod, source: Option<usize>) -> Self {
         let inventory = snapshot.inventory;
-        let followers = if pod.meta.carries_machine() {kubevirt::hotplug_pods(inventory, pod)} else {Vec::new()};
+        let followers = if pod.meta.carries_machine() {
+            kubevirt::hotplug_pods(inventory, pod)
+        } else {
+            Vec::new()
+        };
         let pods = || std::iter::once(pod).chain(followers.iter().copied());
         let amounts = amounts(snapshot, pods());
         let volumes: Vec<_> = pods()
@@ -90,7 +94,7 @@ impl<'a> Request<'a> {
 
     fn refusal(&self, node: &Node, volumes: &[&Volume]) -> Option<Refusal> {
         let spec = &self.pod.spec;
-let labels = &node.meta.labels;
+        let labels = &node.meta.labels;
         if let Some(taint) = node.taints.iter().find(|taint| !spec.tolerates(taint)) {
             return Some(Refusal::Taint(taint.key.clone()));
         }

@@ -110,7 +110,11 @@ impl<'s, 'a> Simulation<'s, 'a> {
     pub(super) fn tolerates(&self, pod: &Pod, at: usize) -> bool {
         let node = self.snapshot.nodes[at];
         let implied_taint = || Taint {
-            key: if node.unschedulable || accepts_pods(node) {"node.kubernetes.io/unschedulable".into()} else {"node.kubernetes.io/not-ready".into()},
+            key: if node.unschedulable || accepts_pods(node) {
+                "node.kubernetes.io/unschedulable".into()
+            } else {
+                "node.kubernetes.io/not-ready".into()
+            },
             effect: "NoSchedule".into(),
             ..Taint::default()
         };

@@ -24,7 +24,11 @@ impl<'a> Skew<'a> {
     }
 
     fn update_minimum(&mut self) {
-self.minimum = if self.lacks_domains() { 0 } else { self.counts.values().min().copied().unwrap_or(0) };
+        self.minimum = if self.lacks_domains() {
+            0
+        } else {
+            self.counts.values().min().copied().unwrap_or(0)
+        };
     }
 
     /// The domain of a node that the constraint includes.
@@ -72,9 +76,8 @@ impl<'s, 'a> Topology<'s, 'a> {
                     && (!rule.honors_taints || tolerates(at))
             };
             let domain = |at| {
-                let domain = snapshot
-                    .domain(at, &rule.topology_key)?;
-includes(at).then_some(domain)
+                let domain = snapshot.domain(at, &rule.topology_key)?;
+                includes(at).then_some(domain)
             };
             let included: Vec<_> = (0..snapshot.nodes.len()).map(domain).collect();
             Skew {
@@ -130,15 +133,15 @@ includes(at).then_some(domain)
                 }
             }
             if relation.attracts {
-for term in self.affinity.iter() {
-                if let Some(domain) = self.snapshot.domain(node, &term.topology_key) {
-                    *self
-                        .attracting
-                        .entry((&term.topology_key, domain))
-                        .or_default() += change;
+                for term in self.affinity.iter() {
+                    if let Some(domain) = self.snapshot.domain(node, &term.topology_key) {
+                        *self
+                            .attracting
+                            .entry((&term.topology_key, domain))
+                            .or_default() += change;
+                    }
                 }
             }
-}
             for &at in &relation.counted_by {
                 let skew = &mut self.skews[at];
                 if let Some(domain) = skew.included[node] {

@@ -73,7 +73,7 @@ pub(crate) fn suspect(cx: &Context<'_>, pod: &Pod) -> Option<Rollout> {
 /// its revision was not read.
 pub(crate) fn withheld(inventory: &Inventory, pod: &Pod) -> Option<Vec<Difference>> {
     let owner = pod.meta.controller()?;
-let hash = pod.meta.labels.get(REVISION_HASH)?;
+    let hash = pod.meta.labels.get(REVISION_HASH)?;
     let controller = inventory.owner_reference(owner, pod.meta.namespace());
     let Object::Workload(workload) = inventory.object(&controller)? else {
         return None;
@@ -95,7 +95,7 @@ let hash = pod.meta.labels.get(REVISION_HASH)?;
 /// Returns the template that a pod was created from, which may be older than its workload's.
 pub(super) fn template_of<'a>(inventory: &'a Inventory, pod: &'a Pod) -> Option<&'a PodSpec> {
     let owner = pod.meta.controller()?;
-let namespace = pod.meta.namespace();
+    let namespace = pod.meta.namespace();
     let controller = inventory.owner_reference(owner, namespace);
     if inventory.is_described(&controller) || inventory.is_described(&pod.reference()) {
         // `describe` prints only some fields.
@@ -114,7 +114,7 @@ let namespace = pod.meta.namespace();
 
 fn replica_sets(cx: &Context<'_>, pod: &Pod, owner: &Owner) -> Option<Vec<Version>> {
     let inventory = cx.inventory();
-let namespace = pod.meta.namespace();
+    let namespace = pod.meta.namespace();
     let own = inventory.replica_sets.find(namespace, &owner.name)?;
     let deployment = inventory
         .deployments

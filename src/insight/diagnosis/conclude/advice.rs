@@ -100,7 +100,7 @@ fn facts_for(cx: &Context<'_>, finding: &Finding) -> Option<Vec<Fact>> {
         }
         causes::DISK_FULL | causes::VOLUME_FILLING_UP | causes::RESIZE_FAILED => {
             let namespace = &finding.object.key.namespace;
-let name = finding.facts.get("claim")?;
+            let name = finding.facts.get("claim")?;
             let class = inventory.claims.find(namespace, name)?.class_name()?;
             let is_fixed = !inventory.classes.find("", class)?.expandable;
             is_fixed.then(|| vec![("fixed_class", class.to_string())])
@@ -206,8 +206,10 @@ pub(crate) fn quote_named_fields(inventory: &Inventory, cause: &mut Cause) {
 }
 
 fn scalar(object: &Custom, path: &str) -> Option<Evidence> {
-    if is_secret_name(path) { return None; }
-let text = match object.at(path)? {
+    if is_secret_name(path) {
+        return None;
+    }
+    let text = match object.at(path)? {
         Value::String(text) if !text.contains(['\n', '@']) => text.clone(),
         value @ (Value::Bool(_) | Value::Number(_)) => value.to_string(),
         _ => return None,

@@ -25,10 +25,10 @@ pub(super) fn weigh(cx: &Context<'_>, finding: &mut Finding) {
 
 fn counter_evidence_for(cx: &Context<'_>, finding: &Finding) -> Option<Evidence> {
     let pod = || {
-        if &*finding.object.kind != "Pod" { return None; }
-cx.inventory()
-            .pods
-            .get(&finding.object.key)
+        if &*finding.object.kind != "Pod" {
+            return None;
+        }
+        cx.inventory().pods.get(&finding.object.key)
     };
     match &*finding.cause {
         causes::PROVISIONER_NOT_RUNNING
@@ -49,7 +49,7 @@ cx.inventory()
 /// Finds the driver that an event missed in the CSINode of its node.
 fn registered_driver(cx: &Context<'_>, finding: &Finding) -> Option<Evidence> {
     let node = finding.facts.get("node")?;
-let driver = finding.facts.get("driver")?;
+    let driver = finding.facts.get("driver")?;
     let csi_node = cx.inventory().csi_nodes.find("", node)?;
     let is_listed = csi_node.drivers.iter().any(|(name, _)| name == driver);
     is_listed.then(|| field(&csi_node.reference(), "spec.drivers", driver))
@@ -59,7 +59,7 @@ let driver = finding.facts.get("driver")?;
 fn newer_bound_claim(cx: &Context<'_>) -> Option<Evidence> {
     let stuck = cx.pending_claims().next()?;
     let class = stuck.class_name()?;
-let since = stuck.meta.created.time()?;
+    let since = stuck.meta.created.time()?;
     let bound = cx.inventory().claims.iter().find(|claim| {
         &*claim.phase == "Bound"
             && claim.class_name() == Some(class)

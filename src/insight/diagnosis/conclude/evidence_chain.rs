@@ -196,7 +196,9 @@ fn pod_evidence(cx: &Context<'_>, pod: &Pod) -> Vec<Evidence> {
             evidence.push(field(&object, &path("lastState.terminated"), text));
             let container = pod.spec.container(&status.name);
             let limit = container.and_then(|container| container.limits.get("memory"));
-            if end.exit_code == EXIT_SIGKILL && let Some(limit) = limit {
+            if end.exit_code == EXIT_SIGKILL
+                && let Some(limit) = limit
+            {
                 let path = format!("spec.containers[{}].resources.limits.memory", status.name);
                 evidence.push(field(&object, &path, limit.in_manifest()));
             }
@@ -216,12 +218,14 @@ fn events(cx: &Context<'_>, object: &Object, reference: &ObjectRef) -> Vec<Evide
     let newest = || events.iter().rev();
     let warnings = newest().filter(|event| event.warning);
     for event in warnings.chain(newest().filter(|event| !event.warning)) {
-        let routine = if event.warning {event.reason == "BackOff"} else {
-                !TELLING_REASONS
-                    .iter()
-                    .any(|part| event.reason.contains(part))
-                    || event.message.starts_with("Stopping container")
-            };
+        let routine = if event.warning {
+            event.reason == "BackOff"
+        } else {
+            !TELLING_REASONS
+                .iter()
+                .any(|part| event.reason.contains(part))
+                || event.message.starts_with("Stopping container")
+        };
         if routine || reasons.contains(&&event.reason) || cx.is_past(event, &events) {
             continue;
         }

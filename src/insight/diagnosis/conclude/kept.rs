@@ -28,7 +28,7 @@ pub(super) fn look_up(cx: &Context<'_>, finding: &mut Finding) {
     let own = (&*finding.object.key.namespace, name.as_str());
     let (namespace, name) = name.split_once('/').unwrap_or(own);
     let inventory = cx.inventory();
-let key = Key::new(namespace, name);
+    let key = Key::new(namespace, name);
     if ![
         causes::PVC_MISSING,
         causes::PVC_PROTECTION_IN_USE,
@@ -99,7 +99,7 @@ fn after_refusal(cx: &Context<'_>, finding: &mut Finding) {
     if is_elsewhere {
         return;
     }
-let Some(pv) = pv else {
+    let Some(pv) = pv else {
         return;
     };
     if is_kept(pv) {

@@ -55,6 +55,10 @@ pub(super) fn missing_object(finding: &Finding) -> Option<ObjectRef> {
     let typed = quota::MISSING.map(|(cause, kind, fact)| (cause, kind.as_str(), fact));
     let mut all = typed.into_iter().chain(OTHER_MISSING);
     let (_, kind, fact) = all.find(|(cause, ..)| finding.cause == *cause)?;
-    let namespace = if kind.ends_with("Class") {""} else {&finding.object.key.namespace};
+    let namespace = if kind.ends_with("Class") {
+        ""
+    } else {
+        &finding.object.key.namespace
+    };
     Some(ObjectRef::new(kind, namespace, finding.facts.get(fact)?))
 }

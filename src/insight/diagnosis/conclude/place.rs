@@ -88,8 +88,10 @@ fn driver_configuration(cx: &Context<'_>, object: &ObjectRef) -> Option<String> 
         Object::Workload(workload) => workload.template.clone(),
         _ => return None,
     };
-    if !csi_drivers::is_driver(&spec) { return None; }
-csi_drivers::configuration(&spec)
+    if !csi_drivers::is_driver(&spec) {
+        return None;
+    }
+    csi_drivers::configuration(&spec)
 }
 
 fn webhook_configuration(inventory: &Inventory, finding: &Finding) -> Option<ObjectRef> {
@@ -128,21 +130,25 @@ fn provisioner(cx: &Context<'_>, object: &ObjectRef) -> Option<ObjectRef> {
 
 /// Returns the PVC of a pod that has exactly one.
 fn only_pvc(inventory: &Inventory, object: &ObjectRef) -> Option<ObjectRef> {
-    if object.kind != "Pod" { return None; }
-let pod = inventory
-        .pods
-        .get(&object.key)?;
+    if object.kind != "Pod" {
+        return None;
+    }
+    let pod = inventory.pods.get(&object.key)?;
     let mut claims = pod.claims();
     let only = claims.next()?;
-if claims.next().is_some() { return None; }
+    if claims.next().is_some() {
+        return None;
+    }
     Some(Kind::Claim.at(&only))
 }
 
 /// Returns the object to fix. For a pod, that is its workload or the operator resource that owns
 /// it.
 pub(super) fn object_to_change(inventory: &Inventory, finding: &Finding) -> ObjectRef {
-if finding.object.kind != "Pod" || finding.cause == causes::FINALIZER_STUCK { return finding.object.clone(); }
-let Some(pod) = inventory.pods.get(&finding.object.key) else {
+    if finding.object.kind != "Pod" || finding.cause == causes::FINALIZER_STUCK {
+        return finding.object.clone();
+    }
+    let Some(pod) = inventory.pods.get(&finding.object.key) else {
         return finding.object.clone();
     };
     let workload = inventory.workload_of(&finding.object);
@@ -162,7 +168,7 @@ let Some(pod) = inventory.pods.get(&finding.object.key) else {
 /// Sends a change of the manifests to the template that its object is generated from.
 pub(super) fn to_template(cx: &Context<'_>, cause: &mut Cause) {
     let inventory = cx.inventory();
-let runbook = cx.case.runbooks.get(&cause.runbook);
+    let runbook = cx.case.runbooks.get(&cause.runbook);
     if runbook.is_none_or(|runbook| runbook.elsewhere || runbook.via != Via::Git) {
         return;
     }
@@ -182,7 +188,7 @@ let runbook = cx.case.runbooks.get(&cause.runbook);
         let is_named = fix.steps.iter().any(|step| step.contains(&field));
         if !is_named && let Some(step) = fix.steps.first_mut() {
             let source = name(&source);
-let generated = name(&cause.object);
+            let generated = name(&cause.object);
             *step = format!("In {field} of {source}, which generates {generated}: {step}");
             fix.summary.clone_from(step);
         }
@@ -198,7 +204,7 @@ let generated = name(&cause.object);
         && !fix.steps.is_empty()
     {
         let workload = name(&cause.object);
-let owner = format!("{} {}", owner.kind, owner.name);
+        let owner = format!("{} {}", owner.kind, owner.name);
         let step = format!("Make the change in {owner}, which generates {workload}");
         fix.steps.insert(1, step);
     }
@@ -211,7 +217,7 @@ fn template_of(
     cause: &str,
 ) -> Option<(ObjectRef, String)> {
     let inventory = cx.inventory();
-let is_claim = generated.kind == Kind::Claim.as_str();
+    let is_claim = generated.kind == Kind::Claim.as_str();
     if generated.kind == "Pod" || is_claim && !IN_CLAIM_SPEC.contains(&cause) {
         return None;
     }

@@ -126,7 +126,11 @@ pub(super) fn merged(findings: Vec<Finding>) -> Vec<Finding> {
             continue;
         };
         let is_more_confident = finding.confidence > kept.confidence;
-        let takes_corrections = if kept.runbook == finding.runbook {kept.corrections.is_empty()} else {is_more_confident};
+        let takes_corrections = if kept.runbook == finding.runbook {
+            kept.corrections.is_empty()
+        } else {
+            is_more_confident
+        };
         if takes_corrections {
             kept.corrections = std::mem::take(&mut finding.corrections);
         }

@@ -166,7 +166,8 @@ fn shorten_errors(mut facts: Facts) -> Facts {
 /// Prefixes the container name with its workload, because many charts name every container `app` or
 /// `main`.
 fn qualify_container(mut facts: Facts) -> Facts {
-    if let Some(workload) = facts.get("workload") && let Some(container) = facts.get("container")
+    if let Some(workload) = facts.get("workload")
+        && let Some(container) = facts.get("container")
         && !workload.contains(container)
     {
         let qualified = format!("{workload}/{container}");
@@ -179,7 +180,7 @@ fn qualify_container(mut facts: Facts) -> Facts {
 /// itself.
 fn fix(cx: &Context<'_>, finding: &Finding, runbook: &Runbook) -> Fix {
     let facts = &finding.facts;
-let display_facts = shorten_errors(title_facts(&cx.case, finding));
+    let display_facts = shorten_errors(title_facts(&cx.case, finding));
     let mut steps = sentences(cx, finding, &runbook.fix, &display_facts);
     let is_specific = !steps.is_empty();
     if let Some(meant) = facts.get("intended_object") {

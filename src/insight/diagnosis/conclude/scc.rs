@@ -53,7 +53,11 @@ fn add_remedies(inventory: &Inventory, finding: &mut Finding) {
     let refusal = latest.or(quoted).unwrap_or_default();
     // A message in a log is about a pod that the program creates, not about its own.
     let is_logged = latest.is_none() && finding.evidence.iter().any(|item| item.log.is_some());
-    let object = if is_logged { None } else { inventory.object(&workload) };
+    let object = if is_logged {
+        None
+    } else {
+        inventory.object(&workload)
+    };
     let pod = object
         .and_then(|object| pod_of(&object))
         .unwrap_or_default();

@@ -2,13 +2,11 @@
 
 use std::{cell::RefCell, collections::BTreeMap, sync::Arc};
 
-use super::findings::NAMED_CONTAINER;
 use crate::{
     domain::{Claim, Event, HasMeta, Kind, LogKey, Meta, ObjectRef, seconds},
     insight::diagnosis::{
         Check, CheckResult, DiagnosisInput, Evidence, Facts, causes, confidence,
         engine::{
-            comparison::Comparison,
             findings::{Finding, Findings, Mark, Remark},
             inputs::Inputs,
             memo::Memo,
@@ -167,98 +165,26 @@ impl<'a> Context<'a> {
         count
     }
 
-    /// Reports a cause, which is at most likely. The runbook of the same name provides its text.
-    pub(crate) fn report(
-        &mut self,
-        cause: &str,
-        object: &ObjectRef,
-        confidence: f64,
-        evidence: Vec<Evidence>,
-        facts: &[(&str, &str)],
-    ) {
-        self.confirm(None, cause, object, confidence, evidence, facts);
-    }
-
-    /// Reports a cause that compared values confirm. They are quoted after `evidence`.
-    pub(crate) fn confirm(
-        &mut self,
-        values: Option<Comparison>,
-        cause: &str,
-        object: &ObjectRef,
-        confidence: f64,
-        evidence: Vec<Evidence>,
-        facts: &[(&str, &str)],
-    ) {
-        let finding = Finding {
-            evidence,
-            facts: self.names_with(object, facts),
-            ..self.finding(cause, object, confidence)
-        };
-        self.add(finding.confirmed_by(values));
-    }
-
-    /// Records a state that the objects do not show to be a fault.
-    pub(crate) fn note(
-        &mut self,
-        cause: &str,
-        object: &ObjectRef,
-        evidence: Vec<Evidence>,
-        facts: &[(&str, &str)],
-    ) {
-        let finding = Finding {
-            is_note: true,
-            evidence,
-            facts: self.names_with(object, facts),
-            ..self.finding(cause, object, confidence::GUESS)
-        };
-        self.add(finding);
-    }
-
-    /// Reports a cause if it is a fault, and otherwise notes it. Returns `fault`.
-    pub(crate) fn report_or_note(
-        &mut self,
-        fault: bool,
-        cause: &str,
-        object: &ObjectRef,
-        confidence: f64,
-        evidence: Vec<Evidence>,
-        facts: &[(&str, &str)],
-    ) -> bool {
-        if fault {self.report(cause, object, confidence, evidence, facts)} else {self.note(cause, object, evidence, facts)}
-        fault
-    }
-
-    fn names_with(&self, object: &ObjectRef, facts: &[(&str, &str)]) -> Facts {
-        let mut names = self.names(object);
-        if let Some((_, container)) = facts.iter().find(|(name, _)| *name == "container") {
-            names.insert(NAMED_CONTAINER.into(), (*container).into());
-        }
-        names.extend(
-            facts
-                .iter()
-                .map(|(name, value)| ((*name).into(), (*value).into())),
-        );
-        names
+    /// Reports a finding. The names of its object fill the placeholders that it leaves open.
+    pub(crate) fn report(&mut self, mut finding: Finding) {
+        let own_facts = std::mem::replace(&mut finding.facts, self.names(&finding.object));
+        finding.facts.extend(own_facts);
+        self.add(self.placed(finding));
     }
 
     /// Returns an unconfirmed finding for a runbook, without evidence or placeholders.
     pub(crate) fn finding(&self, runbook: &str, object: &ObjectRef, confidence: f64) -> Finding {
-        let text = self.case.runbooks.get(runbook);
-        Finding {
-            runbook: runbook.into(),
-            cause: text.map_or_else(|| runbook.into(), |text| text.cause.clone()),
-            object: object.clone(),
-            confidence,
-            depth: self.depth,
-            symptom: text.is_some_and(|text| text.symptom),
-            confirmed: false,
-            is_note: false,
-            evidence: Vec::new(),
-            facts: Facts::new(),
-            corrections: Vec::new(),
-            ids: Vec::new(),
-            explained_by: Vec::new(),
+        self.placed(Finding::new(runbook, object, confidence))
+    }
+
+    /// Gives a finding the current depth, and the cause that its runbook describes.
+    fn placed(&self, mut finding: Finding) -> Finding {
+        finding.depth = self.depth;
+        if let Some(runbook) = self.case.runbooks.get(&finding.runbook) {
+            finding.cause = runbook.cause.clone();
+            finding.symptom = runbook.symptom;
         }
+        finding
     }
 
     /// Remarks that evidence speaks for a cause that was found.

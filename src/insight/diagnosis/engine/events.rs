@@ -86,8 +86,10 @@ impl<'a> Context<'a> {
     pub(crate) fn is_past(&self, event: &Event, events: &[&Arc<Event>]) -> bool {
         let pod = || {
             let pods = &self.inventory().pods;
-            if event.about_kind != "Pod" { return None; }
-pods.get(&event.about)
+            if event.about_kind != "Pod" {
+                return None;
+            }
+            pods.get(&event.about)
         };
         let has_run = |pod: &Pod| {
             let mut ends = pod

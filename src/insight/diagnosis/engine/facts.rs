@@ -134,7 +134,7 @@ impl<'a> FactSource<'a> {
     /// Describes the mount behind the path in the message.
     fn path_fact(&self, pod: &Pod, fact: &str) -> Option<String> {
         let container = self.container_of(pod)?;
-let error = ErrorText::new(self.message, "");
+        let error = ErrorText::new(self.message, "");
         let paths = match self.names.get("file") {
             Some(file) if file.starts_with('/') => vec![file.as_str()],
             _ => error.operands(),
@@ -228,7 +228,7 @@ fn pod_fact(pod: &Pod, container: Option<&Container>, fact: &str) -> Option<Stri
             .map_or_else(String::new, Quantity::in_manifest),
         "non_root" => {
             let container_context = &container?.security;
-let pod_context = &pod.spec.security;
+            let pod_context = &pod.spec.security;
             let by_user = container_context
                 .run_as_user
                 .or(pod_context.run_as_user)

@@ -41,7 +41,66 @@ pub(crate) struct Finding {
 }
 
 impl Finding {
-    /// Returns the finding as confirmed, if there are values that confirm it.
+    /// Starts a finding, whose text comes from the runbook. It is at most likely until values confirm it.
+    pub(crate) fn new(runbook: &str, object: &ObjectRef, confidence: f64) -> Self {
+        let runbook = Text::from(runbook);
+        Self {
+            cause: runbook.clone(),
+            runbook,
+            object: object.clone(),
+            confidence,
+            depth: 0,
+            symptom: false,
+            confirmed: false,
+            is_note: false,
+            evidence: Vec::new(),
+            facts: Facts::new(),
+            corrections: Vec::new(),
+            ids: Vec::new(),
+            explained_by: Vec::new(),
+        }
+    }
+
+    /// Starts a note: a state that the objects do not show to be a fault.
+    pub(crate) fn note(runbook: &str, object: &ObjectRef) -> Self {
+        Self {
+            is_note: true,
+            ..Self::new(runbook, object, confidence::GUESS)
+        }
+    }
+
+    /// Turns the finding into a note, unless it is a fault.
+    pub(crate) fn noted_unless(mut self, is_fault: bool) -> Self {
+        if !is_fault {
+            self.is_note = true;
+            self.confidence = confidence::GUESS;
+        }
+        self
+    }
+
+    /// Adds evidence.
+    pub(crate) fn evidence(mut self, evidence: impl IntoIterator<Item = Evidence>) -> Self {
+        self.evidence.extend(evidence);
+        self
+    }
+
+    /// Sets the value of a placeholder in the runbook.
+    pub(crate) fn fact(mut self, name: &str, value: &str) -> Self {
+        if name == "container" {
+            self.facts.insert(NAMED_CONTAINER.into(), value.into());
+        }
+        self.facts.insert(name.into(), value.into());
+        self
+    }
+
+    /// Sets the values of several placeholders.
+    pub(crate) fn facts(self, facts: &[(&str, &str)]) -> Self {
+        facts
+            .iter()
+            .fold(self, |finding, (name, value)| finding.fact(name, value))
+    }
+
+    /// Confirms the finding if there are compared values, and quotes them after the evidence so far.
     pub(crate) fn confirmed_by(mut self, values: Option<Comparison>) -> Self {
         self.confirmed |= values.is_some();
         self.quote(values.iter().flat_map(Comparison::evidence).cloned());
@@ -251,13 +310,13 @@ mod tests {
     fn remarks_apply_to_earlier_findings_and_leave_them_as_reported() {
         with_objects(Vec::new(), |cx| {
             let pod = ObjectRef::new("Pod", "a", "b");
-            cx.report("one", &pod, confidence::STRONG, Vec::new(), &[]);
+            cx.report(Finding::new("one", &pod, confidence::STRONG));
             let mark = cx.findings.mark();
-            cx.report("two", &pod, confidence::STRONG, Vec::new(), &[]);
+            cx.report(Finding::new("two", &pod, confidence::STRONG));
             cx.support("one", &[field(&pod, "status", "x")]);
             cx.findings
                 .remark(mark, |_| true, Remark::AtMost(confidence::WEAK));
-            cx.report("three", &pod, confidence::STRONG, Vec::new(), &[]);
+            cx.report(Finding::new("three", &pod, confidence::STRONG));
             assert!(
                 cx.findings
                     .iter()

@@ -82,7 +82,7 @@ impl Inputs {
     /// Returns the version of all that was read outside a namespace.
     fn remote_version(&self, case: &DiagnosisInput<'_>, memo: &Memo, own: &Text) -> u64 {
         let reads = &self.reads;
-let inventory = case.inventory;
+        let inventory = case.inventory;
         let others = reads.namespaces.iter().filter(|other| *other != own);
         let objects = u64::from(reads.cluster) * inventory.diagnosed_version()
             + u64::from(reads.usage) * inventory.amounts()
@@ -117,7 +117,7 @@ impl<'a> Recording<'a> {
         let idle = locked(&self.idle).pop();
         let (inventory, logs, recorder) = idle.unwrap_or_else(|| {
             let case = self.case;
-let on = Recorder::on();
+            let on = Recorder::on();
             (
                 case.inventory.recorded_by(&on),
                 case.logs.recorded_by(&on),

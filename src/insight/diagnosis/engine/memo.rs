@@ -88,7 +88,7 @@ impl Memo {
     pub(crate) fn mentions(&self, case: &DiagnosisInput<'_>) -> Arc<Mentions> {
         let logs = &case.logs.recorded_by(&Recorder::default());
         let case = &DiagnosisInput { logs, ..*case };
-let version = logs.fingerprint();
+        let version = logs.fingerprint();
         let mut mentions = locked(&self.mentions);
         if let Some((_, index)) = mentions
             .as_ref()

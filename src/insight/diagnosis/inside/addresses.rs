@@ -74,7 +74,7 @@ fn assess_name(
     if result != CheckResult::Fail {
         return;
     }
-let Some(error) = error else {
+    let Some(error) = error else {
         return;
     };
     let mut facts = vec![("host", host.as_str())];

@@ -7,7 +7,11 @@ use crate::{
         Cause, Check, CheckResult, Diagnosis, Evidence, Origin,
         conclude::{self, mask},
         confidence,
-        engine::{comparison::Comparison, context::Context, findings::Findings},
+        engine::{
+            comparison::Comparison,
+            context::Context,
+            findings::{Finding, Findings},
+        },
         logs::error_text::has_word,
     },
 };
@@ -109,7 +113,9 @@ impl InsideResults {
             .filter(|proposal| !proposal.unless.as_ref().is_some_and(is_explained))
             .map(|proposal| proposal.cause.clone())
             // A program that works may log an error that it does not mind.
-            .filter(|cause| diagnosis.fault || cause.evidence.iter().all(|evidence| evidence.log.is_none()))
+            .filter(|cause| {
+                diagnosis.fault || cause.evidence.iter().all(|evidence| evidence.log.is_none())
+            })
             .collect();
         for bearing in &self.bearings {
             let concerned = causes.iter_mut().filter(|cause| bearing.concerns(cause));
@@ -172,7 +178,7 @@ impl<'a> Assessment<'a> {
     /// Returns a result as evidence.
     pub(super) fn evidence(&self, quote: impl Into<String>) -> Evidence {
         let pod = &self.inspection.pod;
-let container = &self.inspection.container;
+        let container = &self.inspection.container;
         Evidence {
             from: Origin::Probe,
             reference: format!("inside {} {container}", pod.meta.key),
@@ -197,10 +203,14 @@ let container = &self.inspection.container;
         ];
         facts.extend_from_slice(found.facts);
         let cx = &mut self.cx;
-let object = &found.object;
+        let object = &found.object;
         let values = Comparison::between(found.measured, found.needed);
         cx.findings = Findings::default();
-        cx.confirm(values, found.runbook, object, found.level, vec![], &facts);
+        cx.report(
+            Finding::new(found.runbook, object, found.level)
+                .facts(&facts)
+                .confirmed_by(values),
+        );
         for mut finding in conclude::settle(cx, true) {
             let cause = conclude::cause(cx, object, &mut finding);
             let proposals = &mut self.findings.proposals;

@@ -101,7 +101,11 @@ fn blame_owner(
     let container = inspection.pod.spec.container(&inspection.container);
     let mut mounts = container.into_iter().flat_map(|own| &own.mounts);
     let is_on_volume = mounts.any(|mount| Path::new(&state.path).starts_with(&*mount.path));
-    let (runbook, wrong_place, place) = if is_on_volume {(causes::INSIDE_VOLUME_OWNER, &[IMAGE_PATH], "on a volume")} else {(causes::INSIDE_IMAGE_OWNER, &[VOLUME], "in the image")};
+    let (runbook, wrong_place, place) = if is_on_volume {
+        (causes::INSIDE_VOLUME_OWNER, &[IMAGE_PATH], "on a volume")
+    } else {
+        (causes::INSIDE_IMAGE_OWNER, &[VOLUME], "in the image")
+    };
     assessment.add(Bearing {
         evidence: assessment.evidence(format!("{} is {place}", state.path)),
         stance: Stance::Refutes,

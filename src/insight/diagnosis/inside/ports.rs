@@ -98,7 +98,7 @@ pub(super) fn expected(inventory: &Inventory, pod: &Pod) -> Vec<ExpectedPort> {
         let tcp = tcp.filter(|port| ports::protocol(&port.protocol) == "TCP");
         tcp.map(move |port| {
             let target = ports::target(port);
-let mut containers = pod.spec.all_containers();
+            let mut containers = pod.spec.all_containers();
             let client = Client::Service {
                 key: service.meta.key.clone(),
                 port: port.port,
@@ -172,7 +172,7 @@ impl Sockets<'_> {
     /// Something listens on the port, so the port is right. The address may be wrong.
     fn assess_listener(&self, assessment: &mut Assessment<'_>, expected: &ExpectedPort) {
         let inspection = assessment.inspection;
-let client = &expected.client;
+        let client = &expected.client;
         let mut siblings = inspection
             .ports
             .iter()
@@ -222,7 +222,7 @@ let client = &expected.client;
     /// Nothing listens on the port. It is the wrong one if the pod serves another.
     fn assess_closed(&self, assessment: &mut Assessment<'_>, expected: &ExpectedPort) {
         let inspection = assessment.inspection;
-let client = &expected.client;
+        let client = &expected.client;
         let pod = &inspection.pod;
         let is_taken = |port: u16| {
             let mut others = inspection.ports.iter();
@@ -239,7 +239,7 @@ let client = &expected.client;
         }
         let actual = list(&served).replace(',', " or");
         let [runbook] = *client.wrong_port();
-let wanted = expected.port.to_string();
+        let wanted = expected.port.to_string();
         let mut facts = vec![("actual", &*actual), ("wanted", &*wanted)];
         let service_port;
         let (object, level) = match client {

@@ -41,7 +41,7 @@ pub(super) fn choose(
     });
     let best = candidates.min_by_key(|(pod, container, is_quoted)| {
         let is_leaving = pod.meta.deleting.is_some();
-let runs = is_running(pod, container);
+        let runs = is_running(pod, container);
         // A healthy replica shows nothing about the one that fails.
         let is_affected = *is_quoted || !(pod.is_ready() || pod.is_finished());
         (is_leaving, !is_affected, !runs, !is_quoted)

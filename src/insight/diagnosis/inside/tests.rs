@@ -101,9 +101,9 @@ fn results_confirm_refute_or_leave_a_cause() {
     const FOREIGN: &str = "path 0 directory r- rw 999:999:755 /data";
     const OWN: &str = "path 0 directory rw rw 1000:0:755 /data";
     let unknown = causes::READINESS_PROBE_FAILING;
-let port = causes::READINESS_PROBE_PORT;
+    let port = causes::READINESS_PROBE_PORT;
     let volume = causes::PERMISSION_DENIED_VOLUME;
-let dns = causes::DNS_LOOKUP_FAILED;
+    let dns = causes::DNS_LOOKUP_FAILED;
     let refused = causes::DEPENDENCY_REFUSED;
     #[rustfmt::skip]
     let cases = [
@@ -135,7 +135,7 @@ let dns = causes::DNS_LOOKUP_FAILED;
 #[test]
 fn loopback_is_no_fault_if_the_probe_reaches_it() {
     let mut on_host = pod();
-let mut ready = pod();
+    let mut ready = pod();
     on_host["spec"]["hostNetwork"] = true.into();
     ready["status"]["containerStatuses"][0]["ready"] = true.into();
     for pod in [on_host, ready] {
@@ -191,7 +191,7 @@ fn results_expire_when_the_probe_or_the_pod_changes() {
     let inspection = Inspection::plan(&inventory(&pod()), &before).unwrap();
     assert!(inspection.is_current(&inventory(&pod())));
     let mut replaced = pod();
-let mut changed = pod();
+    let mut changed = pod();
     replaced["metadata"]["uid"] = "another".into();
     changed["spec"]["containers"][0]["readinessProbe"]["tcpSocket"]["port"] = 80.into();
     assert!(!inspection.is_current(&inventory(&replaced)));

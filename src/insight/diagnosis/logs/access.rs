@@ -69,7 +69,7 @@ fn is_status(before: &str, after: &str) -> bool {
     };
     let mut words = before.rsplit(' ').filter(|word| *word != "-");
     let last = words.next().unwrap_or_default();
-let earlier = words.next();
+    let earlier = words.next();
     let is_method = |word: &str| METHODS.contains(&word.trim_start_matches(['"', '[']));
     // `"GET /path HTTP/1.1" 200`
     let common = last.starts_with("HTTP/") && last.ends_with('"') && words.next().is_some();

@@ -157,7 +157,11 @@ impl Fault {
 
     fn of(error: &ErrorText) -> Self {
         if UNRESOLVED.is_match(&error.text) && !NO_HOST.is_match(&error.text) {
-            return if error.has(&["timeout", "timed out", "misbehaving", "refused"]) {Self::LookupUnanswered} else {Self::Unresolved};
+            return if error.has(&["timeout", "timed out", "misbehaving", "refused"]) {
+                Self::LookupUnanswered
+            } else {
+                Self::Unresolved
+            };
         }
         let lacks = |things: &[&str]| error.has(things) && error.has(&["not exist", "n't exist"]);
         match FAULTS.first_in(&error.lower) {

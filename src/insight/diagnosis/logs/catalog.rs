@@ -48,7 +48,7 @@ impl Catalog {
         let mut variants = vec![Vec::new(); templates.all.len()];
         for shape in &log.shapes {
             let id = templates.index_at(shape.first);
-let text = log.lines[shape.first].text;
+            let text = log.lines[shape.first].text;
             of_shape.entry(shape_hash(text)).or_insert(id);
             variants[id].push(text);
         }
@@ -93,9 +93,12 @@ let text = log.lines[shape.first].text;
 /// count of 0 from other counts. Also returns the new ID of each template that was joined to another.
 fn merge(templates: impl Iterator<Item = Listed>) -> (Vec<Listed>, FxHashMap<usize, usize>) {
     let mut listed = Vec::<Listed>::new();
-let mut merged = FxHashMap::default();
+    let mut merged = FxHashMap::default();
     for template in templates {
-        match listed.iter_mut().find(|known| known.pattern == template.pattern) {
+        match listed
+            .iter_mut()
+            .find(|known| known.pattern == template.pattern)
+        {
             Some(same) => {
                 same.count += template.count;
                 same.last = same.last.max(template.last);
@@ -118,7 +121,8 @@ fn pattern(line: &str, samples: &[String], status: Option<u16>) -> String {
     let words = line.split_whitespace().map(|word| {
         let others: Vec<Option<&str>> = samples.iter_mut().map(Iterator::next).collect();
         let field = word.split_inclusive('=').next().filter(|name| {
-            let is_shared = |other: &Option<&str>| other.is_some_and(|other| other.starts_with(name));
+            let is_shared =
+                |other: &Option<&str>| other.is_some_and(|other| other.starts_with(name));
             name.ends_with('=') && !is_variable(name) && others.iter().all(is_shared)
         });
         let (name, value) = word.split_at(field.map_or(0, str::len));
@@ -146,7 +150,9 @@ mod tests {
         let text = format!("job done took=3s\n\n{}", mails.concat());
         let catalog = Catalog::of(&text, 9, &str::to_owned);
         let listed = catalog.listed.iter();
-        let listed: Vec<_> = listed.map(|template| (template.count, template.last, &*template.pattern)).collect();
+        let listed: Vec<_> = listed
+            .map(|template| (template.count, template.last, &*template.pattern))
+            .collect();
         let expected = [
             (5, 6, "cannot send mail to <*>"),
             (1, 0, "job done took=<*>"),

@@ -83,10 +83,10 @@ fn date(found: &Captures<'_>) -> Option<Stamp> {
     let mut months = (1..).zip(MONTHS);
     let named = months.find_map(|(nth, name)| (*name == found["mon"]).then_some(nth));
     let year = found["y"].parse().ok()?;
-let month = named.or_else(|| number("mon"))?;
+    let month = named.or_else(|| number("mon"))?;
     let hour = number("h")?;
-let minute = number("m")?;
-let second = number("s")?;
+    let minute = number("m")?;
+    let second = number("s")?;
     let local = DateTime::new(year, month, number("d")?, hour, minute, second, 0).ok()?;
     let zone = found
         .name("zone")

@@ -136,8 +136,12 @@ struct Calls<'a> {
 
 impl<'a> Calls<'a> {
     fn operation(&self, line: &str) -> Option<Operation> {
-        let announced = if line.contains("GRPC ") { self.announced } else { None };
-operation_in(line).or(announced)
+        let announced = if line.contains("GRPC ") {
+            self.announced
+        } else {
+            None
+        };
+        operation_in(line).or(announced)
     }
 
     fn request(&mut self, line: &'a str) {

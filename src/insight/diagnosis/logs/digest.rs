@@ -231,10 +231,13 @@ impl Entry {
 
     /// Returns the message on one line, without its timestamp and level.
     pub(crate) fn message(&self) -> String {
-        let below = self
-            .rest
-            .lines()
-            .map(|text| if formats::is_detail(text) {line::message(text)} else {text.to_owned()});
+        let below = self.rest.lines().map(|text| {
+            if formats::is_detail(text) {
+                line::message(text)
+            } else {
+                text.to_owned()
+            }
+        });
         let parts: Vec<String> = [line::message(&self.text)]
             .into_iter()
             .chain(below)
@@ -262,7 +265,7 @@ impl Reader<'_> {
         let mut seen: FxHashMap<u64, Option<usize>> = FxHashMap::default();
         for shape in shapes {
             let line = &self.log.lines[shape.last];
-let is_old = seen.len() >= MAX_MATCHED;
+            let is_old = seen.len() >= MAX_MATCHED;
             let kept = *seen.entry(identity(line.text, shape)).or_insert_with(|| {
                 if entries.len() >= MAX_ENTRIES || is_old && !self.is_error(line) {
                     return None;
@@ -308,7 +311,8 @@ let is_old = seen.len() >= MAX_MATCHED;
         let from = self.log.lines.len().saturating_sub(FATAL_LINES);
         let lines = self.log.lines[from..].iter();
         let lines: Vec<_> = lines.map(|line| (line.text, line.role)).collect();
-        let found = fatal::find(&lines).filter(|found| !matches!(lines[found.start], (_, Role::Frame)));
+        let found =
+            fatal::find(&lines).filter(|found| !matches!(lines[found.start], (_, Role::Frame)));
         let outlived = match &found {
             Some(found) => work::outlived_before(&lines, found.start),
             None => work::outlived(&lines),

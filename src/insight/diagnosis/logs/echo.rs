@@ -33,7 +33,7 @@ const SETTINGS: [&str; 4] = ["config", "configuration", "env", "spec"];
 /// Returns a text with spaces in place of the echoed values, so that positions in it stay the same.
 pub(crate) fn without_echoes(text: &str) -> Cow<'_, str> {
     let mut plain = Cow::from(text);
-let mut done = 0;
+    let mut done = 0;
     for at in memchr::memchr2_iter(b':', b'=', text.as_bytes()) {
         if at >= done
             && let Some(value) = echo_after(text, at)

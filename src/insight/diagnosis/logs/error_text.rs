@@ -201,7 +201,7 @@ pub(crate) fn has_word(text: &str, word: &str) -> bool {
         && text.contains(word)
         && text.match_indices(word).any(|(at, _)| {
             let before = &text[..at];
-let after = &text[at + word.len()..];
+            let after = &text[at + word.len()..];
             let continues = after.strip_prefix('.').unwrap_or(after);
             !before.ends_with(|c| is_part(c) || c == '.') && !continues.starts_with(is_part)
         })

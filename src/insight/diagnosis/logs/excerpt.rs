@@ -44,7 +44,7 @@ pub(crate) fn excerpt(text: &str, times: &[Moment], names: &[&str]) -> Vec<Excer
     chosen.sort_unstable();
     let describe = |(at, rank): (usize, u8)| {
         let line = &log.lines[at];
-let template = templates.at(at);
+        let template = templates.at(at);
         let mut text = format!("{}: {}", line.number, Masked::log_entry(line.text));
         if template.last == at && template.count > FEW && line.role != Role::Frame {
             let first = log.lines[template.first].number;
@@ -69,7 +69,7 @@ fn ranks(templates: &Templates<'_>, names: &[&str]) -> Vec<Option<u8>> {
     let has_name = |at: usize| names.iter().any(|name| lines[at].text.contains(name));
     for template in &templates.all {
         let first = template.first;
-let last = template.last;
+        let last = template.last;
         let is_failure = template.role >= Role::Error || template.outcome == Outcome::Failure;
         let rank = match (is_failure, has_name(last), template.role) {
             (true, true, _) => 0,

@@ -22,7 +22,7 @@ fn redis(text: &str) -> Option<(Role, &str)> {
     };
     let mut words = text.splitn(7, ' ').skip(5);
     let mark = words.next()?;
-let message = words.next()?;
+    let message = words.next()?;
     // `#` is the highest level. It is also that of errors, and of the banner at startup.
     let role = match mark {
         "." | "-" | "*" => Role::Info,

@@ -38,7 +38,7 @@ pub(crate) fn gist(error: &str, max: usize) -> String {
     let refusal = REFUSAL.get().and_then(|pattern| pattern.find(&text));
     let start = refusal.map_or_else(|| innermost(&text, max), |found| found.start());
     let lead = if start > 0 { "… " } else { "" };
-let kept = &text[start..];
+    let kept = &text[start..];
     match kept.char_indices().nth(max) {
         Some((end, _)) => format!("{lead}{} …", &kept[..kept[..end].rfind(' ').unwrap_or(end)]),
         None => format!("{lead}{kept}"),

@@ -269,7 +269,7 @@ fn first_word(text: &str) -> &str {
 fn header_level(text: &str) -> Option<(Role, usize)> {
     let bytes = text.as_bytes();
     let mut at = 0;
-let mut is_first = true;
+    let mut is_first = true;
     while at < bytes.len().min(HEADER_BYTES) {
         let is_word = |byte: &&u8| byte.is_ascii_alphanumeric() || **byte == b'_';
         let length = bytes[at..].iter().take_while(is_word).count();

@@ -79,7 +79,11 @@ impl<'a> Log<'a> {
             let is_source = text.starts_with("    ") && log.lines.last().is_some_and(is_frame);
             let at = log.lines.len();
             let index = *known.entry((shape_of(text), is_source)).or_insert_with(|| {
-                let (role, status) = if is_source {(Role::Frame, None)} else {line::role_and_status(text)};
+                let (role, status) = if is_source {
+                    (Role::Frame, None)
+                } else {
+                    line::role_and_status(text)
+                };
                 log.shapes.push(Shape {
                     role,
                     status,
@@ -163,7 +167,7 @@ fn shape_of(text: &str) -> u64 {
         other => *other,
     }));
     let mut unhashed = 0;
-let mut at = 0;
+    let mut at = 0;
     while let Some(skipped) = first_digit(&bytes[at..]) {
         at += skipped;
         let mut start = at;

@@ -127,14 +127,18 @@ impl<'t> Course<'t> {
 
     fn summary(&self, fails_requests: bool) -> Recurrence {
         let log = self.templates.log;
-let template = self.template;
+        let template = self.template;
         let [first, last] = [template.first, template.last].map(|at| Occurrence {
             line: log.lines[at].number,
             stamp: log.time(at),
         });
         let mut after = self.after().map(|at| self.templates.at(at).outcome);
         let is_idle = fails_requests && !after.any(|outcome| outcome == Outcome::Success);
-        let quiet_limit = (i64::from(OVERDUE) * self.longest_pause()).max(if is_idle {MIN_QUIET_WITHOUT_REQUESTS} else {MIN_QUIET});
+        let quiet_limit = (i64::from(OVERDUE) * self.longest_pause()).max(if is_idle {
+            MIN_QUIET_WITHOUT_REQUESTS
+        } else {
+            MIN_QUIET
+        });
         let quiet = log.time(log.lines.len() - 1).zip(last.stamp);
         let onset = self.onset(first.stamp);
         let has_stopped = quiet.is_some_and(|(end, last)| end.since(last) > quiet_limit)
@@ -192,7 +196,7 @@ let template = self.template;
         let between = self.recent.windows(2).map(|pair| pair[0] + 1..pair[1]);
         let usual = between.map(|lines| lines.filter(counts).count()).max();
         let usual = usual.unwrap_or_default();
-let since = self.after().filter(counts).count();
+        let since = self.after().filter(counts).count();
         let during = self.tally(self.recent[0]..self.template.last);
         let is_recovery = |at: usize| {
             let is_progress = match self.templates.at(at).outcome {
@@ -235,7 +239,11 @@ let since = self.after().filter(counts).count();
             |percent: usize, others: usize| failures * 100 >= percent * (failures + others);
         let successes = most(Outcome::Success);
         let is_doubtful = successes > 0 || self.wording.has(Sense::Rejection);
-        let percent = if self.template.role == Role::Warning || self.wording.has(Sense::Retry) {FREQUENT_TOLERATED_PERCENT} else {FREQUENT_PERCENT};
+        let percent = if self.template.role == Role::Warning || self.wording.has(Sense::Retry) {
+            FREQUENT_TOLERATED_PERCENT
+        } else {
+            FREQUENT_PERCENT
+        };
         self.wording.has(Sense::Unwritable)
             || (!is_doubtful || failures >= MIN_DOUBTFUL_OCCURRENCES)
                 && !self.is_background(&self.recent[self.recent.len() - failures..], &tally)

@@ -59,7 +59,7 @@ impl Keys {
     pub(super) fn index_of(&self, line: &str) -> Option<usize> {
         let log = Log::new(line, &[]);
         let text = log.lines.first()?.text;
-let shape = log.shapes.first()?;
+        let shape = log.shapes.first()?;
         let words = Words::of(text, shape, Outcome::of(text, shape.role, shape.status));
         self.known.get(&words.key(&self.uses)).copied()
     }
@@ -129,7 +129,11 @@ impl<'l> Templates<'l> {
         let mut earlier = first.text.split_whitespace();
         let words = last.text.split_whitespace().map(|word| {
             let is_constant = earlier.next() == Some(word) && !is_variable(word);
-            if is_constant || status.as_deref() == Some(word) {word} else {VARIABLE}
+            if is_constant || status.as_deref() == Some(word) {
+                word
+            } else {
+                VARIABLE
+            }
         });
         let mut words: Vec<&str> = words.collect();
         words.dedup_by(|a, b| *a == VARIABLE && *b == VARIABLE);
@@ -139,11 +143,14 @@ impl<'l> Templates<'l> {
 
 impl Words {
     fn of(text: &str, shape: &Shape, outcome: Outcome) -> Self {
-        let words: Vec<u64> = if shape.status.is_some() {Vec::new()} else {text
-                .split([' ', '\t', ',', '"'])
+        let words: Vec<u64> = if shape.status.is_some() {
+            Vec::new()
+        } else {
+            text.split([' ', '\t', ',', '"'])
                 .filter(|word| !word.is_empty())
                 .map(|word| if is_variable(word) { 0 } else { hash(word) })
-                .collect()};
+                .collect()
+        };
         let class = shape.status.map(|status| status / 100);
         let target = (outcome == Outcome::Failure).then(|| lines::dialed(text));
         let group = hash((shape.role as u8, outcome, class, target, words.len()));

@@ -100,7 +100,7 @@ impl Wording {
         };
         let found = matcher.find_overlapping_iter(line).filter_map(|found| {
             let before = &line[..found.start()];
-let after = &line[found.end()..];
+            let after = &line[found.end()..];
             let sense = senses[found.pattern().as_usize()];
             let counts = match sense {
                 // These include paths and parts of names.
@@ -140,7 +140,7 @@ fn is_negated(before: &str, after: &str) -> bool {
     const EMPTY: [&str; 7] = ["nil", "<nil>", "null", "none", "None", "false", "\"\""];
     let mut words = before.strip_suffix(' ').unwrap_or_default().rsplit(' ');
     let last = words.next().unwrap_or_default();
-let earlier = words.next();
+    let earlier = words.next();
     let is_tally = last.parse::<u32>().is_ok() && earlier.is_some_and(|word| word.ends_with(','));
     let value = after.trim_start_matches('"').strip_prefix([':', '=']);
     let value = value.map(str::trim_start).unwrap_or_default();

@@ -231,7 +231,7 @@ pub(crate) fn forbidden(cx: &Context<'_>, namespace: &str, kind: &str) -> Option
         .lines()
         .map(|(key, entry)| (key, entry, entry.text.replace('\\', "")));
     let in_namespace = format!("in the namespace \"{namespace}\"");
-let action = format!("create resource \"{kind}\"");
+    let action = format!("create resource \"{kind}\"");
     let (key, entry, _) =
         lines.find(|(.., text)| text.contains(&action) && text.contains(&in_namespace))?;
     Some(Signal::entry("log:app", key, entry, None))

@@ -219,7 +219,11 @@ fn search_provisioners(cx: &Context<'_>, driver: &str) -> Vec<Arc<Workload>> {
     if found.is_empty() {
         return only_stopped_provisioner(cx, driver).into_iter().collect();
     }
-    found.compact_sort_by(|(a_score, a), (b_score, b)| b_score.cmp(a_score).then_with(|| a.meta.key.cmp(&b.meta.key)));
+    found.compact_sort_by(|(a_score, a), (b_score, b)| {
+        b_score
+            .cmp(a_score)
+            .then_with(|| a.meta.key.cmp(&b.meta.key))
+    });
     let best = found.first().map_or(0, |(score, _)| *score);
     found
         .into_iter()
@@ -260,8 +264,8 @@ fn only_stopped_provisioner(cx: &Context<'_>, driver: &str) -> Option<Arc<Worklo
             && provisions(&deployment.template)
             && !belongs_to_other_driver(cx, &deployment.meta.key, &deployment.template, driver)
     });
-let first = stopped.next().cloned()?;
-stopped.next().is_none().then_some(first)
+    let first = stopped.next().cloned()?;
+    stopped.next().is_none().then_some(first)
 }
 
 /// Returns the pods of a driver on the nodes that a message names.

@@ -10,8 +10,8 @@ use crate::{
 /// namespace.
 pub(crate) fn instead_of(inventory: &Inventory, missing: &ObjectRef) -> Option<String> {
     let kind = &*missing.kind;
-let namespace = &*missing.key.namespace;
-let name = &missing.key.name;
+    let namespace = &*missing.key.namespace;
+    let name = &missing.key.name;
     let exists = |kind: &str, namespace: &str| {
         inventory
             .object(&ObjectRef::new(kind, namespace, name))
@@ -36,14 +36,16 @@ let name = &missing.key.name;
     let namespaces = inventory.namespaces.iter().map(|other| other.meta.name());
     let mut holders = namespaces.filter(|other| exists(kind, other));
     let only = holders.next()?;
-if holders.next().is_some() { return None; }
+    if holders.next().is_some() {
+        return None;
+    }
     Some(format!("{kind} {name} in namespace {only}"))
 }
 
 /// Returns the name of a known object that a missing one is a near miss of.
 pub(crate) fn similar_name(inventory: &Inventory, missing: &ObjectRef) -> Option<String> {
     let namespace = &missing.key.namespace;
-let wanted = &missing.key.name;
+    let wanted = &missing.key.name;
     let is_near = |meta: &Meta| {
         let name = meta.name();
         name != wanted && (similar::is_typo(wanted, name) || similar::extends(wanted, name))

@@ -128,12 +128,16 @@ fn announced(line: &str) -> HostAndPort {
     if lower.contains("local only mode") {
         return (Some("localhost".into()), None);
     }
-let Some(at) = LISTENING.iter().find_map(|phrase| lower.find(phrase)) else { return (None, None); };
-let error_words = ["error", "fail", "cannot", "could not", "refused"];
-if error_words.iter().any(|word| lower.contains(word)) { return (None, None); }
-let endpoint = endpoints::in_text(&lower[at..]).into_iter().next();
-let port = || {
-let (_, rest) = lower[at..].split_once("port=")?;
+    let Some(at) = LISTENING.iter().find_map(|phrase| lower.find(phrase)) else {
+        return (None, None);
+    };
+    let error_words = ["error", "fail", "cannot", "could not", "refused"];
+    if error_words.iter().any(|word| lower.contains(word)) {
+        return (None, None);
+    }
+    let endpoint = endpoints::in_text(&lower[at..]).into_iter().next();
+    let port = || {
+        let (_, rest) = lower[at..].split_once("port=")?;
         endpoints::port(rest.split(|c: char| !c.is_ascii_digit()).next()?)
     };
     endpoint.map_or_else(|| (None, port()), |found| (Some(found.host), found.port))

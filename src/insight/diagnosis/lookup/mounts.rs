@@ -163,7 +163,7 @@ impl Mounted<'_> {
     /// Returns its files, by their paths in the container. See [`volume_files`].
     pub(crate) fn files<'a>(&self, cx: &Context<'a>) -> Option<Vec<File<'a>>> {
         let root = self.mount.path.trim_end_matches('/');
-let sub_path = &*self.mount.sub_path;
+        let sub_path = &*self.mount.sub_path;
         let mut files = volume_files(cx, self.pod, self.source)?;
         files.retain(|file| sub_path.is_empty() || is_under(&file.path, sub_path));
         for file in &mut files {

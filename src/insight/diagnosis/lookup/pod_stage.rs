@@ -328,7 +328,7 @@ fn cannot_start(cx: &Context<'_>, pod: &Pod) -> bool {
     if pod.phase != "Pending" {
         return false;
     }
-let Some(last) = events.last() else {
+    let Some(last) = events.last() else {
         return false;
     };
     let failure = events.iter().rfind(|event| {

@@ -154,7 +154,11 @@ pub(crate) fn misconfiguration(
     }
     let mut codes = ["404", "400", "401", "403", "405"].into_iter();
     if let Some(code) = codes.find(|code| event.message.contains(&format!("statuscode: {code}"))) {
-        return if code == "404" && failure.count >= probe.failures {plain("path", confidence::CONFIRMED, code)} else {plain("path", confidence::STRONG, code)};
+        return if code == "404" && failure.count >= probe.failures {
+            plain("path", confidence::CONFIRMED, code)
+        } else {
+            plain("path", confidence::STRONG, code)
+        };
     }
     let unreachable = has_any(event, &NOT_LISTENING) || event.message.contains("strconv.Atoi");
     if unreachable
@@ -195,18 +199,27 @@ pub(crate) fn misconfiguration(
     }
     if failure.name == "liveness" && unreachable {
         // It killed the container as early as it could, with no startup probe to delay it.
-        if failure.container.startup.is_some() { return None; }
-let end = status
-            .last_termination()?;
+        if failure.container.startup.is_some() {
+            return None;
+        }
+        let end = status.last_termination()?;
         let lived = end.finished?.duration_since(end.started?).as_secs();
         let allowed = probe.allowance();
         // The kubelet waits up to 30 s after it sends the signal.
         let is_early = lived <= allowed + i64::from(probe.period) + 30;
-        return if is_early { plain("timing", confidence::STRONG, &allowed.to_string()) } else { None };
+        return if is_early {
+            plain("timing", confidence::STRONG, &allowed.to_string())
+        } else {
+            None
+        };
     }
     let times_out =
         failure.name != "startup" && has_any(event, &["Client.Timeout", "timed out after"]);
-    if times_out && probe.timeout <= 1 { plain("timeout", confidence::LIKELY, "") } else { None }
+    if times_out && probe.timeout <= 1 {
+        plain("timeout", confidence::LIKELY, "")
+    } else {
+        None
+    }
 }
 
 /// Returns the line in which a container said that it listens on a port, before the probe gave up.

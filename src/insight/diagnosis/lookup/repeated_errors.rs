@@ -108,7 +108,11 @@ pub(crate) fn facts(error: &Repeated) -> Vec<(&'static str, String)> {
         ("last", moment(course.last)),
     ];
     // At the start of a log, every line is unusual.
-if course.onset == Onset::New && let Some(before) = course.before.as_deref() { facts.push(("before", line::message(before))); }
+    if course.onset == Onset::New
+        && let Some(before) = course.before.as_deref()
+    {
+        facts.push(("before", line::message(before)));
+    }
     facts
 }
 

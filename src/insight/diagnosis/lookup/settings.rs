@@ -77,8 +77,10 @@ impl Setting {
     pub(crate) fn names(&self) -> impl Iterator<Item = &str> {
         let is_plain = self.variable().is_none() && !self.is_code;
         let words = self.text().split([' ', '\t', '=', ':']).enumerate();
-let names = words.filter_map(move |(nth, word)| {
-if !is_plain { return None; }
+        let names = words.filter_map(move |(nth, word)| {
+            if !is_plain {
+                return None;
+            }
             let is_directive = nth == 0 && self.source != Source::Command;
             word.strip_prefix("--").or(is_directive.then_some(word))
         });
@@ -112,7 +114,7 @@ if !is_plain { return None; }
             Source::Line(object, key, line) => Place::Key(object.clone(), key.clone(), Some(*line)),
         };
         let old = old.to_string();
-let new = new.to_string();
+        let new = new.to_string();
         let is_known = self.text.as_ref()?.contains(&old);
         (is_known && !old.is_empty() && old != new).then_some(Correction {
             place,
@@ -163,7 +165,7 @@ let new = new.to_string();
             Source::Variable(name, None) => format!("variable {name}"),
             Source::Variable(name, Some((object, key))) => {
                 let kind = &object.kind;
-let holder = &object.key.name;
+                let holder = &object.key.name;
                 format!("variable {name} (key {key} of {kind} {holder})")
             }
             Source::Command => format!("the command and args of {}", self.container),
@@ -175,7 +177,7 @@ let holder = &object.key.name;
 
     pub(crate) fn evidence(&self) -> Evidence {
         let container = &self.container;
-let text = self.text().trim();
+        let text = self.text().trim();
         match (&self.source, &self.text) {
             (Source::Variable(name, _), None) => {
                 let path = format!("spec.containers[{container}].env[{name}]");
@@ -241,7 +243,11 @@ impl<'a> Settings<'a> {
             let is_code = is_script || text.starts_with("#!");
             for (line, number) in text.lines().zip(1..=MAX_LINES) {
                 let line = line.trim();
-                let list = if line.starts_with(['#', ';']) || line.starts_with("//") {&mut settings.comments} else {&mut settings.all};
+                let list = if line.starts_with(['#', ';']) || line.starts_with("//") {
+                    &mut settings.comments
+                } else {
+                    &mut settings.all
+                };
                 if !line.is_empty() {
                     let source = Source::Line(file.object.clone(), file.key.clone(), number);
                     list.push(setting(source, Some(line.into()), is_code));
@@ -388,7 +394,11 @@ impl<'a> Settings<'a> {
             return Vec::new();
         };
         let beside = self.port_beside(host);
-        let setting = if has_word(host.text(), &port.to_string()) { None } else { beside };
+        let setting = if has_word(host.text(), &port.to_string()) {
+            None
+        } else {
+            beside
+        };
         // A client often has the container's port in place of the Service's.
         let is_target = |own: &&ServicePort| ports::target(own) == port.to_string();
         let meant = service.ports.iter().find(is_target);
@@ -410,7 +420,13 @@ impl<'a> Settings<'a> {
 /// Masks the value of a variable, or a command, which has no name.
 fn masked(cx: &Context<'_>, name: &Text, text: &str) -> String {
     let is_hidden = || is_secret(name, text) || Sensitivity::of(name).hides(text);
-    let mask = || if !name.is_empty() && is_hidden() {INLINE_MASK.to_owned()} else {Masked::command(text).into_string()};
+    let mask = || {
+        if !name.is_empty() && is_hidden() {
+            INLINE_MASK.to_owned()
+        } else {
+            Masked::command(text).into_string()
+        }
+    };
     let key = (name.clone(), text.to_owned());
     String::clone(&cx.memo.masked.get(cx.inventory(), key, mask))
 }
@@ -422,8 +438,10 @@ pub(crate) fn command(container: &Container) -> impl Iterator<Item = &str> {
 }
 
 fn secret_address(cx: &Context<'_>, (object, key): &Holder) -> Option<Endpoint> {
-if object.kind != "Secret" { return None; }
-let data = cx.inventory().secret_data(&object.key).found()?;
+    if object.kind != "Secret" {
+        return None;
+    }
+    let data = cx.inventory().secret_data(&object.key).found()?;
     let (host, port) = data.values.get(key)?.as_ref()?.address.as_ref()?;
     Some(Endpoint {
         host: host.to_string(),

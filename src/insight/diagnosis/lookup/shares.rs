@@ -36,7 +36,7 @@ impl Share {
         });
         let mut shares = volumes.filter_map(|volume| Self::of(inventory, pod, &volume.source));
         let only = shares.next()?;
-shares.next().is_none().then_some(only)
+        shares.next().is_none().then_some(only)
     }
 
     fn of(inventory: &Inventory, pod: &Pod, source: &VolumeSource) -> Option<Self> {

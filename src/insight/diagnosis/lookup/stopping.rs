@@ -37,7 +37,11 @@ pub(crate) fn is_late_with_mounts(cx: &Context<'_>, pod: &Pod) -> bool {
 
 /// Whether a pending pod waits for the place of a pod of its workload that is stopping on time.
 pub(crate) fn awaits_predecessor(cx: &Context<'_>, pod: &Pod) -> bool {
-    let unscheduled = if pod.node.is_none() { pod.conditions.as_slice().condition("PodScheduled") } else { None };
+    let unscheduled = if pod.node.is_none() {
+        pod.conditions.as_slice().condition("PodScheduled")
+    } else {
+        None
+    };
     let message = unscheduled.map(|own| &own.message).or_else(|| {
         let last = cx.events("Pod", pod).pop()?;
         Some(&last.message)

@@ -15,7 +15,11 @@ const MAX_SAMPLED_WORKLOADS: usize = 500;
 
 /// Returns the logs of ready pods that every scan reads.
 pub(crate) fn sampled_logs(inventory: &Inventory, namespace: Option<&str>) -> Vec<LogKey> {
-    if inventory.pods.len() <= MAX_SAMPLED_PODS {ready_logs(inventory, namespace, MAX_SAMPLED_WORKLOADS)} else {Vec::new()}
+    if inventory.pods.len() <= MAX_SAMPLED_PODS {
+        ready_logs(inventory, namespace, MAX_SAMPLED_WORKLOADS)
+    } else {
+        Vec::new()
+    }
 }
 
 /// Returns the logs of one ready pod of each of the first `workloads` workloads. The namespaces of

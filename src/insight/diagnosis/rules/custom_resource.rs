@@ -47,7 +47,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, object: &Arc<Custom>) -> bool {
     read_status(cx, object, problems);
     cx.read_events(&object.kind, &object.meta, |event| event.warning);
     let matched = cx.findings.has_since(before);
-let own = cx.findings.mark();
+    let own = cx.findings.mark();
     match &*object.kind {
         "ClusterOperator" => cluster_operator::operands(cx, object),
         "LVMCluster" => lvms::objects(cx),
@@ -129,12 +129,9 @@ pub(super) fn not_failing(cx: &mut Context<'_>, object: &Custom, status: &Status
             "status.observedGeneration",
             text,
         )];
-        cx.note(
-            causes::SPEC_NOT_OBSERVED,
-            &object.reference(),
-            evidence,
-            &[],
-        );
+        let finding =
+            Finding::note(causes::SPEC_NOT_OBSERVED, &object.reference()).evidence(evidence);
+        cx.report(finding);
     }
     !matches!(status, Status::Superseded | Status::Cancelled)
         && warnings::examine(
@@ -179,11 +176,12 @@ pub(super) fn quote_status(cx: &mut Context<'_>, object: &Custom, problems: &[Pr
         .first()
         .map(|item| item.quote.clone())
         .unwrap_or_default();
-    cx.report(
+    let finding = Finding::new(
         causes::RESOURCE_HEALTH_DEGRADED,
         &reference,
         confidence::LIKELY,
-        evidence,
-        &[("message", &message)],
-    );
+    )
+    .evidence(evidence)
+    .fact("message", &message);
+    cx.report(finding);
 }

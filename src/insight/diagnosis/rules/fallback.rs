@@ -8,6 +8,7 @@ use crate::{
             engine::{
                 context::Context,
                 facts,
+                findings::Finding,
                 signal::{Signal, field},
             },
             logs::{csi, retry::Indirect},
@@ -30,7 +31,7 @@ pub(crate) fn subject(cx: &mut Context<'_>, object: &Object) {
         return;
     }
     let reference = object.reference();
-let cause = causes::UNEXPLAINED;
+    let cause = causes::UNEXPLAINED;
     if let Some(event) = last_warning(cx, &reference.kind, object.meta()) {
         return report_event(cx, cause, &reference, confidence::WEAK, event);
     }
@@ -48,7 +49,11 @@ let cause = causes::UNEXPLAINED;
         None if cx.findings.is_empty() => (confidence::GUESS, state.quote.clone(), vec![state]),
         None => return,
     };
-    cx.report(cause, &reference, level, evidence, &[("message", &message)]);
+    cx.report(
+        Finding::new(cause, &reference, level)
+            .evidence(evidence)
+            .fact("message", &message),
+    );
 }
 
 /// Returns the longest message of the failing custom resource that owns an object. An operator often
@@ -62,9 +67,10 @@ fn owner_status(cx: &Context<'_>, object: &Object) -> Option<Evidence> {
         status::of(inventory, &owner, cx.case.now),
         Status::Failing(_)
     );
-    if !is_failing { return None; }
-let messages = conditions::status_evidence(&owner)
-        .into_iter();
+    if !is_failing {
+        return None;
+    }
+    let messages = conditions::status_evidence(&owner).into_iter();
     messages.max_by_key(|message| message.quote.len())
 }
 
@@ -103,13 +109,10 @@ pub(crate) fn claim(cx: &mut Context<'_>, claim: &Claim) {
 /// Reports the message with which a controller's request to create a pod was rejected.
 pub(crate) fn refusal(cx: &mut Context<'_>, signal: &Signal) {
     let facts = [("message", &*signal.text)];
-    cx.report(
-        causes::UNEXPLAINED,
-        &signal.object,
-        confidence::WEAK,
-        vec![signal.evidence()],
-        &facts,
-    );
+    let finding = Finding::new(causes::UNEXPLAINED, &signal.object, confidence::WEAK)
+        .evidence([signal.evidence()])
+        .facts(&facts);
+    cx.report(finding);
 }
 
 fn report_event(
@@ -128,13 +131,10 @@ fn report_event(
         ("reason", &*event.reason),
         ("why", &message),
     ];
-    cx.report(
-        id,
-        reference,
-        confidence,
-        vec![Signal::event(event).evidence()],
-        &facts,
-    );
+    let finding = Finding::new(id, reference, confidence)
+        .evidence([Signal::event(event).evidence()])
+        .facts(&facts);
+    cx.report(finding);
 }
 
 /// Returns the longest of an object's newest warnings. The informative one is often surrounded by

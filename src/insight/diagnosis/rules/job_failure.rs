@@ -10,6 +10,7 @@ use crate::{
         engine::{
             context::Context,
             events::is_resolved,
+            findings::Finding,
             signal::{Signal, field},
         },
     },
@@ -36,20 +37,17 @@ pub(crate) fn held_by_container(cx: &mut Context<'_>, job: &Job, pod: &Pod) -> b
     if !is_late || end.exit_code != 0 {
         return false;
     }
-let Some(running) = running else {
+    let Some(running) = running else {
         return false;
     };
     let path = format!("status.containerStatuses[{}].state", running.name);
     let evidence = vec![field(&pod.reference(), &path, "running")];
     let facts = [("done", &*done.name), ("running", &*running.name)];
     let cause = causes::JOB_HELD_BY_CONTAINER;
-    cx.report(
-        cause,
-        &job.reference(),
-        confidence::SUPPORTED,
-        evidence,
-        &facts,
-    );
+    let finding = Finding::new(cause, &job.reference(), confidence::SUPPORTED)
+        .evidence(evidence)
+        .facts(&facts);
+    cx.report(finding);
     true
 }
 
@@ -81,11 +79,9 @@ pub(crate) fn report(cx: &mut Context<'_>, job: &Job, failed: &Condition) {
     }
     if failed.reason != "DeadlineExceeded" {
         return cx.report(
-            causes::JOB_FAILED,
-            &object,
-            confidence::POSSIBLE,
-            evidence,
-            &facts,
+            Finding::new(causes::JOB_FAILED, &object, confidence::POSSIBLE)
+                .evidence(evidence)
+                .facts(&facts),
         );
     }
     let deadline = job.active_deadline_seconds.map(|limit| limit.to_string());
@@ -104,7 +100,11 @@ pub(crate) fn report(cx: &mut Context<'_>, job: &Job, failed: &Condition) {
         (None, false) => (causes::JOB_DEADLINE_EXCEEDED, confidence::LIKELY),
     };
     facts.extend(has_started.then_some(("activity", "still running")));
-    cx.report(runbook, &object, level, evidence, &facts);
+    cx.report(
+        Finding::new(runbook, &object, level)
+            .evidence(evidence)
+            .facts(&facts),
+    );
 }
 
 /// Returns the events of the pod that a Job created last, oldest first. They outlive the pod.

@@ -112,7 +112,7 @@ pub(crate) fn name_in(cx: &Context<'_>, finding: &Finding, cause: &mut Cause) {
 
 fn leads_for(cx: &Context<'_>, finding: &Finding) -> Vec<Lead> {
     let inventory = cx.inventory();
-let key = &finding.object.key;
+    let key = &finding.object.key;
     let leads = match &*finding.object.kind {
         "Pod" => inventory.pods.get(key).map_or_else(Vec::new, |pod| {
             let all = [
@@ -152,8 +152,12 @@ fn rollout(cx: &Context<'_>, pod: &Pod, finding: &Finding) -> Option<Lead> {
             .compact_sort_by_key(|difference| !difference.affects(container));
     }
     let number = rollout.number;
-let baseline = rollout.baseline;
-    let state = if rollout.baseline_is_ready {"the working"} else {"the previous"};
+    let baseline = rollout.baseline;
+    let state = if rollout.baseline_is_ready {
+        "the working"
+    } else {
+        "the previous"
+    };
     let only = match rollout.differences.len() {
         1 => "only ",
         _ => "",
@@ -174,7 +178,7 @@ let baseline = rollout.baseline;
 /// counts only if it added the failing container, or if the error is about its area.
 fn admitted(inventory: &Inventory, pod: &Pod, finding: &Finding) -> Option<Lead> {
     let areas = areas(finding);
-let container = finding.facts.get("container");
+    let container = finding.facts.get("container");
     let container = if pod.node.is_some() { container } else { None };
     let bears_on_failure = |difference: &Difference| {
         let is_injected = difference.area == Area::Container && difference.change == Delta::Added;
@@ -222,7 +226,7 @@ fn host(inventory: &Inventory, pod: &Pod) -> Option<Lead> {
 fn odd_node(own: &Node, peers: &[&Node], differences: Vec<Difference>) -> Lead {
     let names: Vec<&str> = peers.iter().map(|peer| &**peer.meta.name()).collect();
     let name = own.meta.name();
-let names = join_truncated(&names, 2);
+    let names = join_truncated(&names, 2);
     Lead {
         runbook: causes::NODE_DIFFERS,
         comparison: format!("node {name} differs from {names}"),

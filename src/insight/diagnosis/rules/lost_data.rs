@@ -6,7 +6,7 @@ use crate::{
     insight::{
         diagnosis::{
             causes, confidence,
-            engine::{comparison::Comparison, context::Context, signal::field},
+            engine::{comparison::Comparison, context::Context, findings::Finding, signal::field},
         },
         volumes::{backup::origin::copies_before_loss, terminating::is_at_risk},
     },
@@ -48,7 +48,7 @@ pub(crate) fn report(cx: &mut Context<'_>, pvc: &Key) -> bool {
     let record = field(&object, "the history of incidents", record);
     let values = Comparison::absent(record.clone(), &former);
     let name = pvc.to_string();
-let when = lost.when();
+    let when = lost.when();
     let mut facts = vec![("pvc", &*name), ("former", &*lost.pv), ("when", &*when)];
     let copies = copies_before_loss(inventory, pvc, cx.case.now).unwrap_or_default();
     let copy = copies.first().map(|copy| match Kind::parse(&copy.kind) {
@@ -59,13 +59,10 @@ let when = lost.when();
     if let Some((kind, copy)) = &copy {
         facts.extend([(*kind, &**copy), ("copy", &**copy)]);
     }
-    cx.confirm(
-        values,
-        causes::DATA_LOST,
-        &object,
-        confidence::CERTAIN,
-        vec![record],
-        &facts,
-    );
+    let finding = Finding::new(causes::DATA_LOST, &object, confidence::CERTAIN)
+        .evidence([record])
+        .facts(&facts)
+        .confirmed_by(values);
+    cx.report(finding);
     true
 }

@@ -90,11 +90,10 @@ fn warnings<'a>(cx: &Context<'a>, object: &ObjectRef) -> Vec<&'a Event> {
 /// Returns the first pod of the same name, but for its suffix, that has the same warnings.
 fn first_replica(cx: &Context<'_>, object: &ObjectRef) -> ObjectRef {
     fn stem(pod: &ObjectRef) -> Option<(&str, &str)> {
-        if pod.kind != "Pod" { return None; }
-let (stem, suffix) = pod
-            .key
-            .name
-            .rsplit_once('-')?;
+        if pod.kind != "Pod" {
+            return None;
+        }
+        let (stem, suffix) = pod.key.name.rsplit_once('-')?;
         let is_generated = suffix.len() == 5 && !suffix.contains(['a', 'e', 'i', 'o', 'u']);
         (is_generated || suffix.parse::<u16>().is_ok()).then_some((&*pod.key.namespace, stem))
     }
@@ -146,7 +145,10 @@ fn events(cx: &mut Context<'_>, object: &ObjectRef) -> bool {
             "Unhealthy" => causes::PROBE_FAILS_IN_EVENTS,
             _ => causes::UNEXPLAINED,
         };
-        cx.report(cause, object, confidence::WEAK, evidence, &facts);
+        let finding = Finding::new(cause, object, confidence::WEAK)
+            .evidence(evidence)
+            .facts(&facts);
+        cx.report(finding);
     }
     true
 }
@@ -167,13 +169,10 @@ fn scheduling(cx: &mut Context<'_>, signal: &Signal) {
         };
         let confidence = confidence::LIKELY + (confidence::STRONG - confidence::LIKELY) * share;
         let facts = [("nodes", &*nodes), ("why", &*part.reason)];
-        cx.report(
-            cause,
-            &signal.object,
-            confidence * weight,
-            vec![signal.evidence()],
-            &facts,
-        );
+        let finding = Finding::new(cause, &signal.object, confidence * weight)
+            .evidence([signal.evidence()])
+            .facts(&facts);
+        cx.report(finding);
     }
 }
 
@@ -221,27 +220,32 @@ fn log(cx: &mut Context<'_>, object: &ObjectRef, key: &LogKey) -> bool {
     let bursts = stopped
         .into_iter()
         .filter(|error| !fault && error.course.onset != Onset::Waiting);
-    let (cause, errors) = if fault {(causes::REPEATED_IN_LOG, ongoing)} else {(causes::PAST_ERROR_BURST, bursts.collect())};
+    let (cause, errors) = if fault {
+        (causes::REPEATED_IN_LOG, ongoing)
+    } else {
+        (causes::PAST_ERROR_BURST, bursts.collect())
+    };
     if let Some(error) = repeated_errors::most_telling(&digest, &errors) {
         let signal = signal(&error.entry);
         let before = repeated_errors::line_before(&signal, error);
-        let evidence = [signal.evidence()].into_iter().chain(before).collect();
+        let evidence = [signal.evidence()].into_iter().chain(before);
         let facts = repeated_errors::facts(error);
         let facts: Vec<_> = facts
             .iter()
             .map(|(name, value)| (*name, value.as_str()))
             .collect();
-        cx.report_or_note(fault, cause, object, confidence::WEAK, evidence, &facts);
+        let finding = Finding::new(cause, object, confidence::WEAK)
+            .evidence(evidence)
+            .facts(&facts)
+            .noted_unless(fault);
+        cx.report(finding);
     } else if let Some(last) = last {
         let evidence = vec![signal(last).evidence()];
-let facts = [("error", &*last.message())];
-        cx.report(
-            causes::LOG_ENDS_WITH_ERROR,
-            object,
-            confidence::WEAK,
-            evidence,
-            &facts,
-        );
+        let facts = [("error", &*last.message())];
+        let finding = Finding::new(causes::LOG_ENDS_WITH_ERROR, object, confidence::WEAK)
+            .evidence(evidence)
+            .facts(&facts);
+        cx.report(finding);
     }
     fault
 }

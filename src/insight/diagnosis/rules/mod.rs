@@ -33,7 +33,7 @@ use crate::{
     insight::{
         diagnosis::{
             Evidence, causes, confidence,
-            engine::{comparison::Comparison, context::Context, signal::field},
+            engine::{comparison::Comparison, context::Context, findings::Finding, signal::field},
             lookup::conditions,
         },
         volumes::released::is_deleted_in_use,
@@ -102,7 +102,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, object: &Object) -> bool {
 /// Reports an object that is stuck terminating because a finalizer is not being removed.
 fn stuck_terminating(cx: &mut Context<'_>, object: &Object) -> bool {
     let reference = object.reference();
-let meta = object.meta();
+    let meta = object.meta();
     if !cx.is_terminating_for(meta, DELETION_GRACE) {
         return false;
     }
@@ -138,15 +138,12 @@ pub(crate) fn report_finalizers(
     let finalizers = meta.finalizers.join(", ");
     evidence.insert(0, field(object, "metadata.finalizers", &finalizers));
     let values = held_by_finalizers(object, meta);
-let facts = [("finalizer", &*finalizers)];
-    cx.confirm(
-        values,
-        causes::FINALIZER_STUCK,
-        object,
-        level,
-        evidence,
-        &facts,
-    );
+    let facts = [("finalizer", &*finalizers)];
+    let finding = Finding::new(causes::FINALIZER_STUCK, object, level)
+        .evidence(evidence)
+        .facts(&facts)
+        .confirmed_by(values);
+    cx.report(finding);
 }
 
 /// Returns the namespace condition that names one of the object's finalizers.

@@ -33,7 +33,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, namespace: &Arc<Namespace>) -> bool 
         return false;
     }
     let object = namespace.reference();
-let cause = causes::NAMESPACE_TERMINATING;
+    let cause = causes::NAMESPACE_TERMINATING;
     let mut raised = namespace
         .conditions
         .iter()
@@ -42,14 +42,10 @@ let cause = causes::NAMESPACE_TERMINATING;
         .clone()
         .map(|condition| conditions::signal(&object, condition).evidence());
     let values = Comparison::differs(field(&object, "status.phase", "Terminating"), "Active");
-    cx.confirm(
-        values,
-        cause,
-        &object,
-        confidence::CERTAIN,
-        evidence.collect(),
-        &[],
-    );
+    let finding = Finding::new(cause, &object, confidence::CERTAIN)
+        .evidence(evidence)
+        .confirmed_by(values);
+    cx.report(finding);
     // The namespace controller deletes nothing while it cannot list every kind.
     if let Some(failure) = raised.find(|own| own.kind == "NamespaceDeletionDiscoveryFailure") {
         let before = cx.findings.mark();

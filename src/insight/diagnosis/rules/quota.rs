@@ -26,7 +26,7 @@ pub(crate) fn behind_missing(
         let used = quota.used.of(resource);
         let confidence = leaves_no_room(cx, kind, resource, used, hard)?;
         let used = amount(resource, used);
-let hard = amount(resource, hard);
+        let hard = amount(resource, hard);
         Some((
             quota,
             resource,
@@ -46,13 +46,12 @@ let hard = amount(resource, hard);
         fill.clone(),
     );
     let before = cx.findings.mark();
-    cx.report(
-        causes::QUOTA_BLOCKS_OBJECT,
-        &object,
-        confidence,
-        evidence,
-        &[("missing", &what), ("resource", resource), ("fill", &fill)],
-    );
+    let finding = Finding::new(causes::QUOTA_BLOCKS_OBJECT, &object, confidence)
+        .evidence(evidence)
+        .fact("missing", &what)
+        .fact("resource", resource)
+        .fact("fill", &fill);
+    cx.report(finding);
     // `shallow` is a cause, or one of the runbooks of a cause.
     let is_missing = |found: &Finding| found.cause == shallow || found.runbook == shallow;
     cx.explain(is_missing, before, confidence::SUPPORTED);
@@ -98,8 +97,10 @@ fn leaves_no_room(
 /// Checks the quotas for a Secret, ConfigMap or PVC that a finding reports as missing.
 pub(crate) fn behind_finding(cx: &mut Context<'_>, found: &Finding) {
     for (cause, kind, fact) in MISSING {
-if found.cause != cause || found.confidence < confidence::POSSIBLE { continue; }
-let Some(name) = found.facts.get(fact) else {
+        if found.cause != cause || found.confidence < confidence::POSSIBLE {
+            continue;
+        }
+        let Some(name) = found.facts.get(fact) else {
             continue;
         };
         let key = Key::new(&found.object.key.namespace, name);

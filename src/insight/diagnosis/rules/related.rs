@@ -6,7 +6,7 @@ use crate::{
     insight::{
         diagnosis::{
             causes, confidence,
-            engine::{comparison::Comparison, context::Context, signal::field},
+            engine::{comparison::Comparison, context::Context, findings::Finding, signal::field},
             lookup::words,
             rules,
         },
@@ -42,7 +42,7 @@ pub(crate) fn lacks_companion(cx: &mut Context<'_>, object: &Custom) -> bool {
         return false;
     };
     let inventory = cx.inventory();
-let namespace = object.meta.namespace();
+    let namespace = object.meta.namespace();
     let is_absent = |kind: &&str| match inventory.list_of(kind, namespace) {
         Lookup::Found(all) => all.is_empty(),
         other => other.is_absent(),
@@ -56,14 +56,17 @@ let namespace = object.meta.namespace();
         return false;
     }
     let reference = object.reference();
-let needed = needed.join(" or ");
+    let needed = needed.join(" or ");
     let text = format!("{namespace} has no {needed}");
     cx.fail(&text, "");
     let evidence = vec![field(&reference, "(compared with its namespace)", text)];
     // Another program may do the companion's work.
     let cause = causes::COMPANION_MISSING;
-let facts = [("needed", &*needed)];
-    cx.report(cause, &reference, confidence::STRONG, evidence, &facts);
+    let facts = [("needed", &*needed)];
+    let finding = Finding::new(cause, &reference, confidence::STRONG)
+        .evidence(evidence)
+        .facts(&facts);
+    cx.report(finding);
     true
 }
 
@@ -76,15 +79,12 @@ fn missing_reference(
     problems: &[Problem],
 ) {
     let reference = object.reference();
-let name = &missing.key.name;
+    let name = &missing.key.name;
     let is_named = |problem: &&Problem| words::contains_word(&problem.text, name);
     if name == object.meta.name() {
         return;
     }
-let Some(problem) = problems
-        .iter()
-        .find(is_named)
-    else {
+    let Some(problem) = problems.iter().find(is_named) else {
         return;
     };
     let name = format!("{} {name}", missing.kind);
@@ -92,15 +92,12 @@ let Some(problem) = problems
     if let values @ Some(_) = Comparison::absent(field(&reference, "spec", &name), &state) {
         let evidence = vec![field(&reference, &problem.path, &problem.text)];
         let cause = causes::COMPANION_MISSING;
-let facts = [("missing", &*name)];
-        cx.confirm(
-            values,
-            cause,
-            &reference,
-            confidence::CONFIRMED,
-            evidence,
-            &facts,
-        );
+        let facts = [("missing", &*name)];
+        let finding = Finding::new(cause, &reference, confidence::CONFIRMED)
+            .evidence(evidence)
+            .facts(&facts)
+            .confirmed_by(values);
+        cx.report(finding);
     }
 }
 
@@ -112,13 +109,13 @@ pub(crate) fn examine(
     is_matched: bool,
 ) -> bool {
     let graph = cx.graph();
-let reference = object.reference();
+    let reference = object.reference();
     let mut related = graph.targets(&reference, Relation::RefersTo);
     if !is_matched {
-for named in related.iter() {
-        missing_reference(cx, object, named, problems);
+        for named in related.iter() {
+            missing_reference(cx, object, named, problems);
+        }
     }
-}
     let secrets = related.iter().filter(|named| named.kind == "Secret");
     let writers: Vec<_> = secrets
         .flat_map(|secret| graph.writers_of(&secret.key))

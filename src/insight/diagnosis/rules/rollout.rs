@@ -4,7 +4,7 @@ use crate::{
     domain::{Conditions, Workload},
     insight::diagnosis::{
         causes, confidence,
-        engine::{context::Context, signal::field},
+        engine::{context::Context, findings::Finding, signal::field},
         rules::component,
     },
 };
@@ -28,13 +28,9 @@ pub(crate) fn examine(cx: &mut Context<'_>, workload: &Workload) -> bool {
             "status.conditions[Progressing]",
             format!("{}: {}", stalled.reason, stalled.message),
         )];
-        cx.report(
-            causes::ROLLOUT_STALLED,
-            &object,
-            confidence::POSSIBLE,
-            evidence,
-            &[],
-        );
+        let finding =
+            Finding::new(causes::ROLLOUT_STALLED, &object, confidence::POSSIBLE).evidence(evidence);
+        cx.report(finding);
         return true;
     }
     if workload.observed_generation >= workload.meta.generation || workload.meta.deleting.is_some()
@@ -68,12 +64,9 @@ pub(crate) fn examine(cx: &mut Context<'_>, workload: &Workload) -> bool {
         );
         component::failing_pods_of(cx, &["kube-controller-manager"]);
     }
-    cx.report_or_note(
-        fault,
-        causes::SPEC_NOT_OBSERVED,
-        &object,
-        confidence::POSSIBLE,
-        evidence,
-        &[],
-    )
+    let finding = Finding::new(causes::SPEC_NOT_OBSERVED, &object, confidence::POSSIBLE)
+        .evidence(evidence)
+        .noted_unless(fault);
+    cx.report(finding);
+    fault
 }

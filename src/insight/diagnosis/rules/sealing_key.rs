@@ -12,6 +12,7 @@ use crate::{
             engine::{
                 comparison::Comparison,
                 context::Context,
+                findings::Finding,
                 signal::{Signal, field},
             },
         },
@@ -125,14 +126,11 @@ fn report(
         ("holder", pod.meta.name().as_str()),
         ("process", controller.container.name.as_str()),
     ];
-    cx.confirm(
-        Comparison::between(listed, running),
-        causes::SEALING_KEY_GONE,
-        &deployment,
-        confidence::CERTAIN,
-        evidence,
-        &facts,
-    );
+    let finding = Finding::new(causes::SEALING_KEY_GONE, &deployment, confidence::CERTAIN)
+        .evidence(evidence)
+        .facts(&facts)
+        .confirmed_by(Comparison::between(listed, running));
+    cx.report(finding);
 }
 
 /// Returns the keys that a pod has logged as loaded or created.

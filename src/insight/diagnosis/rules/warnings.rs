@@ -1,6 +1,6 @@
 //! Reports the recent Warning events of an object in which no other rule finds a fault.
 
-use crate::insight::diagnosis::{causes, confidence};
+use crate::insight::diagnosis::{causes, confidence, engine::findings::Finding};
 use crate::{
     domain::{Event, Meta, ObjectRef, counted},
     insight::diagnosis::engine::{context::Context, signal::Signal},
@@ -50,12 +50,10 @@ pub(crate) fn examine(
         return true;
     }
     let facts = [("reason", &*newest.reason), ("message", &*newest.message)];
-    cx.report_or_note(
-        !reports_healthy,
-        causes::RECURRING_WARNING,
-        object,
-        confidence::POSSIBLE,
-        vec![signal.evidence()],
-        &facts,
-    )
+    let finding = Finding::new(causes::RECURRING_WARNING, object, confidence::POSSIBLE)
+        .evidence([signal.evidence()])
+        .facts(&facts)
+        .noted_unless(!reports_healthy);
+    cx.report(finding);
+    !reports_healthy
 }

@@ -158,11 +158,10 @@ pub(crate) fn creation(cx: &mut Context<'_>, workload: &Workload) -> bool {
     }
     // Report the rejection even if no runbook matches its message.
     let lacks_pods = workload.current < workload.desired;
-    let event =
-        || {
-let refusal = last_refusal(cx, workload.kind.kind().as_str(), &workload.meta)?;
-lacks_pods.then_some(refusal)
-};
+    let event = || {
+        let refusal = last_refusal(cx, workload.kind.kind().as_str(), &workload.meta)?;
+        lacks_pods.then_some(refusal)
+    };
     let Some(signal) = failure(workload).or_else(event) else {
         return false;
     };
@@ -190,9 +189,10 @@ fn refused(cx: &mut Context<'_>, workload: &Workload) -> usize {
 /// Returns the condition in which a controller reports that it cannot create a pod.
 fn failure(workload: &Workload) -> Option<Signal> {
     let conditions = workload.conditions.as_slice();
-    if !workload.is_refused() { return None; }
-let failure = conditions
-        .condition("ReplicaFailure")?;
+    if !workload.is_refused() {
+        return None;
+    }
+    let failure = conditions.condition("ReplicaFailure")?;
     Some(Signal::field(
         &workload.reference(),
         format!("event:{}", failure.reason),
@@ -227,7 +227,7 @@ fn refusals(cx: &mut Context<'_>, kind: &str, meta: &Meta) -> usize {
 /// Examines a Job. Returns whether it is failing.
 pub(crate) fn job(cx: &mut Context<'_>, job: &Arc<Job>) -> bool {
     let name = &job.meta.key;
-let conditions = job.conditions.as_slice();
+    let conditions = job.conditions.as_slice();
     let failed = conditions.condition("Failed");
     let failed = failed.filter(|condition| condition.status == ConditionStatus::True);
     let counts = format!("{} active, {} succeeded", job.active, job.succeeded);

@@ -90,8 +90,12 @@ fn quoted(before: &str, name: &str, value: &str) -> String {
         return format!("{quote}{word}{quote}");
     }
     // The words are quoted again, because a pattern can capture any text under these names.
-    let words = if SEVERAL_WORDS.contains(&name) { shlex::split(value) } else { None };
-match words {
+    let words = if SEVERAL_WORDS.contains(&name) {
+        shlex::split(value)
+    } else {
+        None
+    };
+    match words {
         Some(words) if value.starts_with(' ') => format!(" {}", shell_words(&words)),
         Some(words) => shell_words(&words),
         None => word.into_owned(),

@@ -87,7 +87,11 @@ impl Confirmation {
         } = check_all(&self.conditions, value)?;
         captured.extend(premise.captured);
         let is_confirmed = is_known && premise.is_known && self.conditions.iter().any(can_refute);
-        Some(if is_confirmed {Agreement::Confirmed(captured)} else {Agreement::Open(captured)})
+        Some(if is_confirmed {
+            Agreement::Confirmed(captured)
+        } else {
+            Agreement::Open(captured)
+        })
     }
 }
 

@@ -158,8 +158,8 @@ pub fn bundled_runbooks() -> Result<Vec<Runbook>, RunbookError> {
     // One at a time, because the tree of all of them takes megabytes.
     let starts = memchr::memmem::find_iter(BUNDLED.as_bytes(), "\n[[runbook]]\n");
     let mut all = Vec::new();
-let mut topics = BTreeMap::new();
-let mut from = 0;
+    let mut topics = BTreeMap::new();
+    let mut from = 0;
     for to in starts.chain([BUNDLED.len()]) {
         let text = &BUNDLED[std::mem::replace(&mut from, to)..to];
         all.extend(parse(BUNDLED_FILE, text, true, &mut topics)?);
@@ -196,7 +196,7 @@ fn parse(
     let mut out = Vec::with_capacity(parsed.runbook.len());
     for entry in parsed.runbook {
         let id = entry.id.get_ref();
-let offset = entry.id.span().start;
+        let offset = entry.id.span().start;
         if let Some(before) = seen_ids.insert(id.clone(), offset) {
             let line = reader.line(before);
             let message =
@@ -243,8 +243,10 @@ fn unknown_topic_error(topic: &str) -> Option<String> {
     let (name, known) = if is_word && !TOPIC_PREFIXES.contains(&family) {
         (family, &TOPIC_PREFIXES[..])
     } else {
-        if family != "log" { return None; }
-let topics = Topics::new(topic).ok()?;
+        if family != "log" {
+            return None;
+        }
+        let topics = Topics::new(topic).ok()?;
         let is_met = LOG_TOPICS.iter().any(|log| topics.has(log));
         (!is_met).then_some((topic, &LOG_TOPICS[..]))?
     };

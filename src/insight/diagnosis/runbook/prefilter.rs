@@ -174,7 +174,7 @@ impl Literals {
     /// Joins adjacent letters into literals: `(?i)` makes each letter a class of its own.
     fn sequence(&mut self, parts: &[Hir]) -> Requirement {
         let mut all = Vec::new();
-let mut run = Vec::new();
+        let mut run = Vec::new();
         for part in parts {
             if let HirKind::Literal(literal) = part.kind() {
                 for byte in &literal.0 {

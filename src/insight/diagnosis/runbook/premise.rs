@@ -43,12 +43,12 @@ pub(super) fn check_all(
     value: &dyn Fn(&str) -> Option<String>,
 ) -> Option<Unrefuted> {
     let mut is_known = true;
-let mut captured = Facts::new();
+    let mut captured = Facts::new();
     for condition in conditions {
         match value(&condition.fact) {
             Some(value) => {
-            let (_, facts) = condition.expression.find(&value)?;
-            captured.extend(facts);
+                let (_, facts) = condition.expression.find(&value)?;
+                captured.extend(facts);
             }
             None => is_known = false,
         }
@@ -76,6 +76,6 @@ impl Premise {
             value(&condition.fact).is_some_and(|value| condition.expression.is_match(&value))
         };
         let unrefuted = check_all(&self.when, value)?;
-(!self.unless.iter().any(holds)).then_some(unrefuted)
+        (!self.unless.iter().any(holds)).then_some(unrefuted)
     }
 }

@@ -78,7 +78,7 @@ impl Address {
 
     pub(crate) fn endpoint(&self) -> Endpoint {
         let host = self.host.clone();
-let port = self.port;
+        let port = self.port;
         Endpoint { host, port }
     }
 
@@ -222,8 +222,10 @@ fn parse(word: &str, bare: bool) -> Option<(&str, Option<i32>)> {
         Some((_, rest)) => (true, rest.trim_start_matches('/')),
         None => (false, word),
     };
-let rest = match rest
-        .rsplit_once('@') { Some((_, after)) if is_url => after, _ => rest, };
+    let rest = match rest.rsplit_once('@') {
+        Some((_, after)) if is_url => after,
+        _ => rest,
+    };
     let authority = if is_url {
         rest.split(['/', '?', ';']).next()?
     } else {

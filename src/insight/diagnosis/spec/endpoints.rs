@@ -94,10 +94,13 @@ fn words(text: &str) -> Vec<Word<'_>> {
 
 /// Returns the endpoints in a text, in its order. An address in parentheses follows its name.
 pub(crate) fn in_text(text: &str) -> Vec<Endpoint> {
-    let text: Cow<'_, str> = if text.contains("::1") {text
-            .replace("[::1]", "localhost")
+    let text: Cow<'_, str> = if text.contains("::1") {
+        text.replace("[::1]", "localhost")
             .replace(" ::1:", " localhost:")
-            .into()} else {text.into()};
+            .into()
+    } else {
+        text.into()
+    };
     let words = words(&text);
     let hosts = (0..words.len()).filter(|at| is_host(words[*at].text));
     let mut found: Vec<Endpoint> = hosts.filter_map(|at| endpoint_at(&words, at)).collect();
@@ -138,8 +141,10 @@ fn endpoint_at(words: &[Word<'_>], at: usize) -> Option<Endpoint> {
         let mut defaults = DEFAULT_PORTS.iter();
         let default = defaults.find(|(known, _)| scheme.rsplit(':').next() == Some(known));
         // A port that is no number comes from a variable.
-if after.starts_with(':') { return endpoint(None); }
-return endpoint(default.map(|(_, port)| *port));
+        if after.starts_with(':') {
+            return endpoint(None);
+        }
+        return endpoint(default.map(|(_, port)| *port));
     }
     let is_option =
         |word: &&Word<'_>| word.text == "hosts" || !word.text.starts_with(char::is_alphabetic);

@@ -89,7 +89,7 @@ pub(crate) fn is_configured(container: &Container, port: i32) -> bool {
     texts.any(|text| {
         text.match_indices(&port).any(|(at, _)| {
             let before = &text[..at];
-let after = &text[at + port.len()..];
+            let after = &text[at + port.len()..];
             // `other-service:8080` is another host's port.
             let own = before.strip_suffix(':').is_none_or(|host| {
                 host.is_empty()

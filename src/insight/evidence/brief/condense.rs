@@ -80,7 +80,9 @@ fn says_more(condition: &Value) -> bool {
 fn drop_equal(own: &mut Map<String, Value>, template: &Value) {
     own.retain(|name, value| {
         let theirs = &template[name];
-        if let Value::Array(items) = &mut *value && let Value::Array(others) = theirs {
+        if let Value::Array(items) = &mut *value
+            && let Value::Array(others) = theirs
+        {
             items.retain_mut(|item| {
                 let twin = others
                     .iter()

@@ -171,7 +171,11 @@ impl Collector {
                 || workloads.insert(inventory.workload_of(own));
             // A file that the failing pod reads is as telling as the pod.
             let is_input = own.kind == Kind::ConfigMap.as_str() && found.distance <= ESSENTIAL;
-            let distance = if is_central || is_input {found.distance.min(ESSENTIAL)} else {found.distance.max(ESSENTIAL + 1)};
+            let distance = if is_central || is_input {
+                found.distance.min(ESSENTIAL)
+            } else {
+                found.distance.max(ESSENTIAL + 1)
+            };
             (is_central || is_shown && is_first).then(|| Related {
                 distance,
                 ..found.clone()

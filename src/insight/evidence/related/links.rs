@@ -72,9 +72,9 @@ impl Links<'_> {
     /// Adds all links from the object.
     pub(super) fn collect(&mut self, manifest: &Value) {
         let inventory = self.input.inventory;
-let from = &self.from.object;
+        let from = &self.from.object;
         let kind = Kind::parse(&from.kind);
-let is_close = self.from.distance <= CLOSE;
+        let is_close = self.from.distance <= CLOSE;
         // These lead to everything in them, and to the tools that make them.
         if !is_close && matches!(kind, Some(Kind::App | Kind::Namespace)) {
             return;
@@ -108,9 +108,9 @@ let is_close = self.from.distance <= CLOSE;
     /// Returns the sources of a relation near the fault. Half the cluster may use a node or a class.
     fn sources(&self, relation: Relation, is_close: bool) -> Vec<ObjectRef> {
         let inventory = self.input.inventory;
-let from = &self.from.object;
+        let from = &self.from.object;
         let home = &self.search.home;
-let is_shared = from.key.namespace.is_empty();
+        let is_shared = from.key.namespace.is_empty();
         let mut sources = Vec::new();
         if is_shared && (self.from.distance == 0 || relation == Relation::RunsOn) {
             sources = self.graph.sources(from, relation);
@@ -145,7 +145,11 @@ let is_shared = from.key.namespace.is_empty();
         let Some(Object::Volume(pv)) = self.input.inventory.object(object) else {
             return false;
         };
-pv.phase == "Bound" && pv.claim.as_ref().is_some_and(|(pvc, _)| !self.search.home.contains_key(&pvc.namespace))
+        pv.phase == "Bound"
+            && pv
+                .claim
+                .as_ref()
+                .is_some_and(|(pvc, _)| !self.search.home.contains_key(&pvc.namespace))
     }
 
     /// Whether an object's own status says that something is wrong.
@@ -164,7 +168,7 @@ pv.phase == "Bound" && pv.claim.as_ref().is_some_and(|(pvc, _)| !self.search.hom
     /// first, then those that fail, then the newest. Dozens of one kind must not crowd out the rest.
     pub(super) fn follow(mut self) -> Vec<Related> {
         let mut found = std::mem::take(&mut self.found);
-let search = self.search;
+        let search = self.search;
         found.compact_sort_by_cached_key(|(to, (cost, _))| {
             let object = self.input.inventory.object(to);
             let is_local = matches!(&object, Some(Object::Pod(pod)) if pod.node.is_some() && pod.node == search.node);
@@ -178,7 +182,11 @@ let search = self.search;
             let count = counts.entry((to.kind.clone(), cost)).or_default();
             let nth = std::mem::replace(count, *count + 1);
             let replicas = ["Pod", "ReplicaSet", "ControllerRevision", "Job", "Node"];
-            let crowding = if cost > 2 || replicas.contains(&to.kind.as_str()) {(nth < SAMPLE).then_some(nth * SAMPLE_STEP)?} else {ASIDE * u32::from(nth >= CROWD)};
+            let crowding = if cost > 2 || replicas.contains(&to.kind.as_str()) {
+                (nth < SAMPLE).then_some(nth * SAMPLE_STEP)?
+            } else {
+                ASIDE * u32::from(nth >= CROWD)
+            };
             let is_elsewhere = !search.home.contains_key(&to.key.namespace)
                 && to.key.namespace != self.from.object.key.namespace;
             let is_aside = is_settled && is_elsewhere && !self.is_failing(&to);

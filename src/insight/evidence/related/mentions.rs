@@ -65,7 +65,7 @@ pub(super) fn programs(inventory: &Inventory) -> Vec<ObjectRef> {
 impl Links<'_> {
     pub(super) fn by_name(&mut self, manifest: &Value, is_close: bool) {
         let input = self.input;
-let from = &self.from.object;
+        let from = &self.from.object;
         self.in_manifest("", manifest);
         let Some(object) = input.inventory.object(from) else {
             return;
@@ -77,20 +77,24 @@ let from = &self.from.object;
             self.in_text(&event.message, "");
         }
         let namespace = &from.key.namespace;
-let name = &from.key.name;
+        let name = &from.key.name;
         let logs = input.logs.of_pod(namespace, name);
         if matches!(object, Object::Pod(_)) {
-for (_, text) in logs {
-            let lines = text.lines().rev().take(SEARCHED_LINES);
-            for line in lines.filter(|line| role(line) >= Role::Warning) {
-                self.in_text(line, "");
+            for (_, text) in logs {
+                let lines = text.lines().rev().take(SEARCHED_LINES);
+                for line in lines.filter(|line| role(line) >= Role::Warning) {
+                    self.in_text(line, "");
+                }
             }
         }
-}
         if !matches!(object, Object::Namespace(_)) {
-let mut homes: Vec<_> = if is_close { self.search.home.keys().collect() } else { Vec::new() };
-homes.push(namespace);
-let scopes = distinct(homes);
+            let mut homes: Vec<_> = if is_close {
+                self.search.home.keys().collect()
+            } else {
+                Vec::new()
+            };
+            homes.push(namespace);
+            let scopes = distinct(homes);
             let customs = scopes.flat_map(|scope| input.inventory.custom_objects_in(scope));
             let naming = customs.filter(|custom| has_text(&custom.body, name));
             self.add(naming.map(|custom| custom.reference()), 2, "names");
@@ -132,7 +136,7 @@ let scopes = distinct(homes);
     fn in_text(&mut self, text: &str, field: &str) {
         let end = (0..=text.len().min(SEARCHED_BYTES)).rfind(|at| text.is_char_boundary(*at));
         let text = &text[..end.unwrap_or_default()];
-let from = &self.from.object;
+        let from = &self.from.object;
         let context = format!("{field} {text}").to_lowercase();
         let own = [from.key.namespace.as_str(), ""];
         let stated: BTreeSet<&str> = words(field).chain(words(text)).chain(own).collect();
@@ -148,12 +152,12 @@ let from = &self.from.object;
             let is_node = found.iter().any(|object| object.kind == "Node");
             let identifies = found.len() <= MAX_MATCHES;
             if identifies {
-for object in found {
-                let is_place = is_node || object.kind == "Namespace";
-                let cost = if is_place { 3 } else { 2 - u32::from(is_typed) };
-                self.add([object], cost, "named by");
+                for object in found {
+                    let is_place = is_node || object.kind == "Namespace";
+                    let cost = if is_place { 3 } else { 2 - u32::from(is_typed) };
+                    self.add([object], cost, "named by");
+                }
             }
-}
         }
     }
 

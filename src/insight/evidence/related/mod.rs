@@ -73,7 +73,7 @@ impl Search {
         incidents: &[Incident],
     ) -> Self {
         let inventory = input.inventory;
-let subject = &diagnosis.subject;
+        let subject = &diagnosis.subject;
         let starts = of_diagnosis(input, diagnosis);
         let node = starts
             .iter()
@@ -82,7 +82,11 @@ let subject = &diagnosis.subject;
                 Object::Node(node) => Some(node.meta.name().clone()),
                 _ => None,
             });
-        let namespace = if subject.kind == Kind::Namespace.as_str() {subject.key.name.as_str()} else {subject.key.namespace.as_str()};
+        let namespace = if subject.kind == Kind::Namespace.as_str() {
+            subject.key.name.as_str()
+        } else {
+            subject.key.namespace.as_str()
+        };
         let members = |namespace: &str| {
             let objects = inventory.objects_in(Some(namespace));
             let objects: Vec<ObjectRef> = objects.iter().map(Object::reference).collect();
@@ -129,9 +133,13 @@ let subject = &diagnosis.subject;
             return Vec::new();
         };
         let mut links = self.links(input, subject);
-let members: &[ObjectRef] = if home.is_empty() { &[] } else { self.members(home) };
-if of.fault {
-links.add_failing(members, 3, "fails beside");
+        let members: &[ObjectRef] = if home.is_empty() {
+            &[]
+        } else {
+            self.members(home)
+        };
+        if of.fault {
+            links.add_failing(members, 3, "fails beside");
         }
         if of.fault && !self.is_confirmed {
             links.add_failing(self.members(""), 4, "fails beside");
@@ -146,7 +154,7 @@ links.add_failing(members, 3, "fails beside");
                     .object(object)
                     .is_some_and(|found| found.meta().owners.is_empty())
             };
-let unowned = members.iter().filter(is_unowned).cloned();
+            let unowned = members.iter().filter(is_unowned).cloned();
             links.add(unowned, 5, "in the namespace of");
         }
         links.follow()
@@ -154,7 +162,11 @@ let unowned = members.iter().filter(is_unowned).cloned();
 
     /// Returns the related objects, the closest first. Each manifest that is read may add more.
     pub(super) fn run(&self, input: &DiagnosisInput<'_>, manifests: &Manifests) -> Vec<Related> {
-        let max_distance = if self.is_confirmed {MAX_DISTANCE_CONFIRMED} else {MAX_DISTANCE};
+        let max_distance = if self.is_confirmed {
+            MAX_DISTANCE_CONFIRMED
+        } else {
+            MAX_DISTANCE
+        };
         let mut queue: BTreeSet<Related> = self.starts.iter().cloned().collect();
         let mut found: Vec<Related> = Vec::new();
         while let Some(next) = queue.pop_first() {

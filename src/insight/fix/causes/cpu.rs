@@ -23,8 +23,8 @@ const SMALLEST: Quantity = Quantity::from_milli(500);
 pub(super) fn raise_limit(input: &FixInput<'_>, cause: &Cause) -> Result<Proposal, NoFix> {
     let failing = Failing::of(input, cause)?;
     let target = &failing.target;
-let container = failing.declared()?;
-let label = failing.label();
+    let container = failing.declared()?;
+    let label = failing.label();
     let limit = failing.container.limits.cpu();
     let path = container.field(&["resources", "limits", "cpu"]);
     if quantity(target.at(&path)).is_some_and(|declared| declared > limit) {

@@ -60,8 +60,8 @@ pub(super) fn explain(input: &FixInput<'_>, cause: &Cause) -> NoFix {
 
 fn place(input: &FixInput<'_>, cause: &Cause) -> Option<String> {
     let inventory = input.inventory;
-let object = &cause.object;
-let id = &*cause.runbook;
+    let object = &cause.object;
+    let id = &*cause.runbook;
     let is_proxmox = object.is_guest()
         || cause_groups::PROXMOX.contains(&id)
         || inventory.has_of_proxmox(object);
@@ -109,7 +109,9 @@ pub(super) fn storage_server(input: &FixInput<'_>, cause: &Cause) -> String {
     let mut servers: Vec<&str> = claims
         .filter_map(|claim| {
             let volume = inventory.volumes.find("", &claim.volume);
-            let of_volume = volume.and_then(|volume| volume.backend.nfs()).map(|(server, _)| server);
+            let of_volume = volume
+                .and_then(|volume| volume.backend.nfs())
+                .map(|(server, _)| server);
             let of_class = || Some(&*input.profile.storage.get(&**claim.class_name()?)?.server);
             of_volume.or_else(of_class).filter(|name| !name.is_empty())
         })

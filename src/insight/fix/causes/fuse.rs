@@ -34,8 +34,10 @@ pub(super) fn detach_at_start(input: &FixInput<'_>, cause: &Cause) -> Result<Pro
         cause,
         "Detach a dead mount at the start of",
         |mount, container| {
-            if mount.covers_volume() { return None; }
-let directory = mount.directory()?;
+            if mount.covers_volume() {
+                return None;
+            }
+            let directory = mount.directory()?;
             run_first(container, &fuse::detach_script(directory), fuse::detaches)
         },
     )?;
@@ -48,10 +50,11 @@ pub(super) fn detach_on_stop(input: &FixInput<'_>, cause: &Cause) -> Result<Prop
     let target = Target::of(input, &cause.object)?;
     let pod = quoted_pods(input.inventory, cause).next();
     let mut edits = Vec::new();
-let mut grace = None;
+    let mut grace = None;
     for mount in mounts_of(input, cause) {
         let container = target.container(&mount.container.name);
-        if let Some(container) = container.filter(|container| container.spec["lifecycle"]["preStop"].is_null())
+        if let Some(container) =
+            container.filter(|container| container.spec["lifecycle"]["preStop"].is_null())
             && let Some(hook) = pod
                 .as_ref()
                 .and_then(|(pod, _)| StopHook::of(&pod.spec, &mount))

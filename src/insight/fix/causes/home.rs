@@ -20,8 +20,8 @@ const HOME: &str = "/tmp";
 pub(super) fn writable(input: &FixInput<'_>, cause: &Cause) -> Result<Proposal, NoFix> {
     let failing = Failing::of(input, cause)?;
     let target = &failing.target;
-let container = failing.declared()?;
-let label = failing.label();
+    let container = failing.declared()?;
+    let label = failing.label();
     let variable = container.field(&["env"]).item("name", "HOME");
     if target.at(&variable).get("valueFrom").is_some() {
         return undecided(format!(

@@ -96,11 +96,15 @@ fn propose(
     current: &Container,
 ) -> Result<Proposal, NoFix> {
     let target = &failing.target;
-let image = &*previous.image;
+    let image = &*previous.image;
     if failing.container.image != current.image {
         return Err(NoFix::AlreadyApplied(target.object.clone()));
     }
-    let state = if revision.is_serving {"whose pods are still ready"} else {"the last one with another image"};
+    let state = if revision.is_serving {
+        "whose pods are still ready"
+    } else {
+        "the last one with another image"
+    };
     let reason = format!(
         "The container fails with {}. {image} is the image of revision {}, {state}.",
         current.image, revision.number

@@ -41,8 +41,8 @@ pub(super) fn limit_ranges(inventory: &Inventory, object: &ObjectRef) -> Vec<Obj
 pub(super) fn raise_limit(input: &FixInput<'_>, cause: &Cause) -> Result<Proposal, NoFix> {
     let failing = Failing::of(input, cause)?;
     let target = &failing.target;
-let container = failing.declared()?;
-let label = failing.label();
+    let container = failing.declared()?;
+    let label = failing.label();
     let Some(limit) = failing.container.limits.get("memory") else {
         return Err(NoFix::Choices {
             question: format!(
@@ -59,7 +59,10 @@ let label = failing.label();
     let end = status.and_then(|status| status.last_termination());
     let was_killed = end.is_some_and(|end| end.reason == "OOMKilled");
     let heap = heap_option(failing.container);
-    if !was_killed && cause.runbook == causes::HEAP_EXHAUSTED && let Some(option) = heap {
+    if !was_killed
+        && cause.runbook == causes::HEAP_EXHAUSTED
+        && let Some(option) = heap
+    {
         return undecided(format!(
             "{label} ran out of the heap that {option} sets, not out of its memory limit: choose a larger heap, and a limit above it"
         ));
@@ -114,7 +117,7 @@ let label = failing.label();
 /// Proposes a limit for a container that has none.
 fn first_limit(input: &FixInput<'_>, failing: &Failing<'_>) -> Result<Proposal, NoFix> {
     let target = &failing.target;
-let label = failing.label();
+    let label = failing.label();
     let path = failing
         .declared()?
         .field(&["resources", "limits", "memory"]);
@@ -187,8 +190,8 @@ fn guess(input: &FixInput<'_>, limit: Quantity) -> (Quantity, String) {
     let sizes: Vec<(Quantity, &String)> = sizes.collect();
     // Sizes can be far apart. Only the smallest may be more than four times the limit.
     let is_near = |found: &&(Quantity, &String)| {
-    let (size, _) = found;
-    *size <= limit.times(4) || sizes.iter().min() == Some(*found)
+        let (size, _) = found;
+        *size <= limit.times(4) || sizes.iter().min() == Some(*found)
     };
     match sizes
         .iter()

@@ -45,10 +45,12 @@ pub(crate) fn peak_query(
     named: Option<&str>,
 ) -> Option<PeakQuery> {
     if !matches!(
-            &*cause.runbook,
-            causes::OOM_KILLED | causes::HEAP_EXHAUSTED | causes::OUT_OF_MEMORY_REPORTED
-        ) { return None; }
-let (pod, container) = container_of(inventory, cause, named)?;
+        &*cause.runbook,
+        causes::OOM_KILLED | causes::HEAP_EXHAUSTED | causes::OUT_OF_MEMORY_REPORTED
+    ) {
+        return None;
+    }
+    let (pod, container) = container_of(inventory, cause, named)?;
     Some(PeakQuery {
         namespace: pod.meta.namespace().clone(),
         pods: pod_names(&declared_object(inventory, &cause.object), pod.meta.name()),

@@ -26,8 +26,12 @@ const ESSENTIAL: [&str; 2] = ["kubernetes.io/os", "kubernetes.io/arch"];
 pub(super) fn prefer(input: &FixInput<'_>, cause: &Cause) -> Result<Proposal, NoFix> {
     let target = Target::of(input, &cause.object)?;
     let name = target.name();
-    let pod = if target.object.kind == "DaemonSet" { None } else { quoted_pods(input.inventory, cause).next() };
-let Some((pod, _)) = pod else {
+    let pod = if target.object.kind == "DaemonSet" {
+        None
+    } else {
+        quoted_pods(input.inventory, cause).next()
+    };
+    let Some((pod, _)) = pod else {
         return undecided(cause.fix.summary.clone());
     };
     let nodes = input.inventory.nodes.iter().map(|node| &**node);
@@ -50,7 +54,11 @@ let Some((pod, _)) = pod else {
     let is_met = narrow(&mut nodes, |node| {
         required.iter().any(|term| term.accepts(node))
     });
-    let terms = if is_met {&[]} else {items(&target.at(&affinity(REQUIRED))["nodeSelectorTerms"])};
+    let terms = if is_met {
+        &[]
+    } else {
+        items(&target.at(&affinity(REQUIRED))["nodeSelectorTerms"])
+    };
 
     let expressions = terms
         .iter()
@@ -84,11 +92,15 @@ let Some((pod, _)) = pod else {
         .map(|term| json!({"weight": 100, "preference": term}));
     edits.extend(weighted.map(|term| append(affinity(PREFERRED), term)));
     edits.extend((!terms.is_empty()).then(|| remove(affinity(REQUIRED))));
-    if unmet.len() == selector.len() {edits.push(remove(selector_path))} else {edits.extend(
+    if unmet.len() == selector.len() {
+        edits.push(remove(selector_path))
+    } else {
+        edits.extend(
             unmet
                 .iter()
                 .map(|(key, _)| remove(selector_path.clone().keys(&[key]))),
-        )}
+        )
+    }
 
     let mut constraints: Vec<String> = unmet
         .iter()
@@ -96,15 +108,19 @@ let Some((pod, _)) = pod else {
         .collect();
     constraints.extend((!terms.is_empty()).then(|| "the required node affinity".to_owned()));
     let constraints = constraints.join(" and ");
-    let (summary, reason) = if is_gone {(
+    let (summary, reason) = if is_gone {
+        (
             format!("Let {name} run on another node"),
             format!("No node has {constraints}."),
-        )} else {(
+        )
+    } else {
+        (
             format!("Let {name} prefer its nodes instead of requiring them"),
             format!(
                 "No available node meets {constraints}. As a preference, it is still followed whenever a node does."
             ),
-        )};
+        )
+    };
     let mut proposal = target.propose(summary, reason, edits)?;
     let note = "If the pod needs a device or data of those nodes, label or restore a node instead.";
     proposal.notes.push(note.into());

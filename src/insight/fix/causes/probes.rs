@@ -33,18 +33,20 @@ pub(super) fn port(
 ) -> Result<Proposal, NoFix> {
     let failing = Failing::of(input, cause)?;
     let container = failing.declared()?;
-let label = failing.label();
+    let label = failing.label();
     let found = review
         .grounds
         .map_or(&[][..], |grounds| grounds.probe_ports.as_slice());
     let [(port, evidence)] = found else {
         let ports: Vec<String> = found.iter().map(|(port, _)| port.to_string()).collect();
-        return undecided(if ports.is_empty() {format!(
-                "nothing shows which port {label} serves: set the port of its {probe} probe"
-            )} else {format!(
+        return undecided(if ports.is_empty() {
+            format!("nothing shows which port {label} serves: set the port of its {probe} probe")
+        } else {
+            format!(
                 "{label} has the ports {}: decide which one its {probe} probe should use",
                 ports.join(", ")
-            )});
+            )
+        });
     };
     let port_of =
         |field: &str| handler(&container.spec[field]).map(|(key, spec)| (key, &spec["port"]));
@@ -66,7 +68,7 @@ let label = failing.label();
 pub(super) fn timeout(input: &FixInput<'_>, cause: &Cause, probe: &str) -> Result<Proposal, NoFix> {
     let failing = Failing::of(input, cause)?;
     let container = failing.declared()?;
-let field = format!("{probe}Probe");
+    let field = format!("{probe}Probe");
     let declared = &container.spec[&field];
     if declared.is_null() || number(declared, "timeoutSeconds", 1) > 1 {
         return Err(NoFix::AlreadyApplied(failing.target.object.clone()));
@@ -94,7 +96,7 @@ let field = format!("{probe}Probe");
 pub(super) fn delay_liveness(input: &FixInput<'_>, cause: &Cause) -> Result<Proposal, NoFix> {
     let failing = Failing::of(input, cause)?;
     let container = failing.declared()?;
-let label = failing.label();
+    let label = failing.label();
     let liveness = &container.spec["livenessProbe"];
     if liveness.is_null() || !container.spec["startupProbe"].is_null() {
         return Err(NoFix::AlreadyApplied(failing.target.object.clone()));
@@ -131,7 +133,7 @@ let label = failing.label();
 pub(super) fn extend_startup(input: &FixInput<'_>, cause: &Cause) -> Result<Proposal, NoFix> {
     let failing = Failing::of(input, cause)?;
     let container = failing.declared()?;
-let label = failing.label();
+    let label = failing.label();
     let probe = &container.spec["startupProbe"];
     let allowed = allowed_seconds(probe);
     let mut quotes = cause.evidence.iter().map(|evidence| &evidence.quote);

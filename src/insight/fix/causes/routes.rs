@@ -32,10 +32,10 @@ pub(super) fn backend_port(
 ) -> Result<Proposal, NoFix> {
     let target = Target::of(input, &cause.object)?;
     let kind = &*target.object.kind;
-let name = target.name();
+    let name = target.name();
     let mut edits = Vec::new();
-let mut reasons = Vec::new();
-let mut last = String::new();
+    let mut reasons = Vec::new();
+    let mut last = String::new();
     for backend in backends(&target) {
         let given = target.at(&backend.path);
         let wrong = given.get("number").or(given.get("name")).unwrap_or(given);
@@ -81,7 +81,7 @@ let mut last = String::new();
 /// Returns the edit that names `port`, and the name or number that it uses.
 fn edit_for(kind: &str, path: FieldPath, wrong: &Value, port: &ServicePort) -> (FieldEdit, String) {
     let number = port.port.to_string();
-let name = port.name.to_string();
+    let name = port.name.to_string();
     match kind {
         // A Route names a port of the endpoints: by the Service's name for it, or the pod's number.
         "Route" if name.is_empty() => {

@@ -53,17 +53,19 @@ fn propose(
     remedy: &SccRemedy<'_>,
 ) -> Option<Proposal> {
     let name = target.name();
-let account = service_account(pod);
-let scc = remedy.scc.name;
-let fields = remedy.fields();
+    let account = service_account(pod);
+    let scc = remedy.scc.name;
+    let fields = remedy.fields();
     let summary = match (remedy.is_granted, remedy.refused.is_empty()) {
         (true, _) => format!("Remove {fields} from {name}"),
         (false, true) => format!("Grant SCC {scc} to ServiceAccount {account}"),
         (false, false) => format!("Remove {fields} from {name} and grant it SCC {scc}"),
     };
     let reason = if remedy.refused.is_empty() {
-            format!("SCC {scc} is the narrowest that allows every field of the pods of {name}.")
-        } else {format!("SCC {scc} admits the pods of {name} without {fields}.")};
+        format!("SCC {scc} is the narrowest that allows every field of the pods of {name}.")
+    } else {
+        format!("SCC {scc} admits the pods of {name} without {fields}.")
+    };
     let mut proposal = target.proposal(summary, reason, removals(target, pod, sccs, remedy)?);
     check_template(&proposal, &target.manifest).ok()?;
     if proposal.edits.is_empty() {
@@ -101,7 +103,7 @@ fn removals(
     }
     let is_refused = |privilege: &Privilege| sccs.forbids(remedy.scc.name, privilege);
     let mut pod = pod.clone();
-let mut edits = Vec::<FieldEdit>::new();
+    let mut edits = Vec::<FieldEdit>::new();
     // Removing the user of a container uncovers that of the pod.
     while let Some(PrivilegeField { privilege, path }) = PrivilegeField::all(&pod)
         .into_iter()

@@ -113,8 +113,8 @@ pub(super) fn target_port(
             .is_some_and(|grounds| grounds.is_unserved(port.port))
     };
     let mut edits = Vec::new();
-let mut reasons = Vec::new();
-let mut numbers = Vec::new();
+    let mut reasons = Vec::new();
+    let mut numbers = Vec::new();
     let candidates = review
         .grounds
         .iter()
@@ -123,14 +123,18 @@ let mut numbers = Vec::new();
     for (port, served) in ports.filter(|(port, _)| is_unserved(port)) {
         let [number] = served[..] else {
             let served: Vec<String> = served.iter().map(i32::to_string).collect();
-            return undecided(if served.is_empty() {format!(
+            return undecided(if served.is_empty() {
+                format!(
                     "the pods of Service {name} declare no port for its port {}: set targetPort to the one that they listen on",
                     port.port
-                )} else {format!(
+                )
+            } else {
+                format!(
                     "the pods of Service {name} have the ports {}: decide which one its port {} is for",
                     served.join(", "),
                     port.port
-                )});
+                )
+            });
         };
         let ports = FieldPath::of(&["spec", "ports"]);
         // One number can be listed for both TCP and UDP, and the names then differ.

@@ -55,8 +55,12 @@ impl<'a> DeclaredClaim<'a> {
         };
         let mut quoted = cause.evidence.iter().map(|evidence| &evidence.object);
         let object = quoted.find(is_generated).unwrap_or(&cause.object);
-        let claim = if object.kind == "PersistentVolumeClaim" { input.inventory.claims.get(&object.key) } else { None };
-let Some(claim) = claim else {
+        let claim = if object.kind == "PersistentVolumeClaim" {
+            input.inventory.claims.get(&object.key)
+        } else {
+            None
+        };
+        let Some(claim) = claim else {
             return undecided(format!(
                 "the evidence names no single PVC of {}: {}",
                 object.short(),
@@ -93,7 +97,7 @@ let Some(claim) = claim else {
 pub(super) fn expand(input: &FixInput<'_>, cause: &Cause) -> Result<Proposal, NoFix> {
     let declared = DeclaredClaim::of(input, cause)?;
     let claim = declared.claim;
-let name = declared.claim.meta.name();
+    let name = declared.claim.meta.name();
     if !claim.capacity.is_zero() && claim.requested > claim.capacity {
         return Err(NoFix::AlreadyApplied(cause.object.clone()));
     }
@@ -147,7 +151,7 @@ let name = declared.claim.meta.name();
 pub(super) fn class(input: &FixInput<'_>, cause: &Cause) -> Result<Proposal, NoFix> {
     let declared = DeclaredClaim::of(input, cause)?;
     let claim = declared.claim;
-let name = declared.claim.meta.name();
+    let name = declared.claim.meta.name();
     if claim.phase == "Bound" {
         return undecided(format!(
             "PVC {name} is bound, and its StorageClass is immutable: move its data to a new PVC"
@@ -166,10 +170,14 @@ let name = declared.claim.meta.name();
         .collect();
     let Some((class, why)) = choose_class(input, &usable, wrong, is_shared) else {
         let names: Vec<&str> = usable.iter().map(|class| &**class.meta.name()).collect();
-        return undecided(if names.is_empty() {format!("no StorageClass can provision PVC {name}: create one")} else {format!(
+        return undecided(if names.is_empty() {
+            format!("no StorageClass can provision PVC {name}: create one")
+        } else {
+            format!(
                 "decide which StorageClass PVC {name} should use: {}",
                 names.join(", ")
-            )});
+            )
+        });
     };
     let problem = match &*cause.runbook {
         causes::STORAGECLASS_MISSING => format!("StorageClass {wrong} does not exist"),
@@ -207,8 +215,14 @@ fn choose_class<'c>(
         is_typo(name, wrong)
             || !wrong.is_empty() && (name.contains(wrong) || wrong.contains(&**name))
     });
-    similar.or_else(|| if is_shared {find("the only one with shared storage", &|class| {
-            is_shared_class(input.inventory, input.profile, class.meta.name())
-        })} else {find("the only one that can provision it", &|_| true)
-            .or_else(|| find("the default StorageClass", &StorageClass::is_default))})
+    similar.or_else(|| {
+        if is_shared {
+            find("the only one with shared storage", &|class| {
+                is_shared_class(input.inventory, input.profile, class.meta.name())
+            })
+        } else {
+            find("the only one that can provision it", &|_| true)
+                .or_else(|| find("the default StorageClass", &StorageClass::is_default))
+        }
+    })
 }

@@ -25,23 +25,33 @@ pub(super) fn propose(
 ) -> Result<Proposal, NoFix> {
     let name = finding.object.container.as_deref().unwrap_or_default();
     let inventory = input.inventory;
-let label = target.label(name);
+    let label = target.label(name);
     let pods = inventory.pods.in_namespace(&target.object.key.namespace);
     let pods = pods.filter(|pod| declared_object(inventory, &pod.reference()) == target.object);
     let pods: Vec<_> = pods.collect();
     let mut reason = Vec::new();
-let mut notes = Vec::new();
-let mut is_guess = false;
+    let mut notes = Vec::new();
+    let mut is_guess = false;
     let mut question = None;
-let mut chosen = Vec::new();
+    let mut chosen = Vec::new();
     for edit in &edits {
         let Some((resource, limit)) = limit_of(edit) else {
             chosen.push(edit.clone());
             continue;
         };
         let is_memory = resource == "memory";
-        let show = |amount: Quantity| if is_memory {amount.in_manifest()} else {amount.to_string()};
-        let (what, risk) = if is_memory {("memory", "one leak can take down the whole node")} else {("CPU", "a busy container can slow the others on its node")};
+        let show = |amount: Quantity| {
+            if is_memory {
+                amount.in_manifest()
+            } else {
+                amount.to_string()
+            }
+        };
+        let (what, risk) = if is_memory {
+            ("memory", "one leak can take down the whole node")
+        } else {
+            ("CPU", "a busy container can slow the others on its node")
+        };
         let usage = pods
             .iter()
             .filter_map(|pod| inventory.usage_of(&pod.meta.key));
@@ -64,8 +74,8 @@ let mut chosen = Vec::new();
             }
         }
         let container = target.container(name);
-        let request =
-            container.and_then(|container| quantity(&container.spec["resources"]["requests"][resource]));
+        let request = container
+            .and_then(|container| quantity(&container.spec["resources"]["requests"][resource]));
         let basis = match request {
             _ if exceeding.is_some() => "twice what its pods use",
             Some(_) => {

@@ -61,7 +61,7 @@ pub(crate) fn for_finding(input: &FixInput<'_>, finding: &Finding) -> Result<Pro
 
 fn without_patch(input: &FixInput<'_>, finding: &Finding) -> NoFix {
     let object = finding.object.object();
-let step = finding.fix.summary.to_string();
+    let step = finding.fix.summary.to_string();
     let place = match &*finding.id {
         _ if object.is_guest() || input.inventory.has_of_proxmox(&object) => {
             format!("in Proxmox VE, at {}", object.short())

@@ -40,7 +40,7 @@ pub(super) fn propose(
         target.object
     };
     let kind = text(&manifest["kind"]);
-let metadata = &manifest["metadata"];
+    let metadata = &manifest["metadata"];
     Ok(Proposal {
         object,
         summary: format!(

@@ -67,7 +67,11 @@ impl<'a> Source<'a> {
     }
 
     pub(crate) fn operator(&self) -> Operator {
-        if self.object.kind.ends_with("Store") {Operator::ExternalSecrets} else {Operator::CertManager}
+        if self.object.kind.ends_with("Store") {
+            Operator::ExternalSecrets
+        } else {
+            Operator::CertManager
+        }
     }
 
     /// Returns the URL of its provider.

@@ -247,7 +247,11 @@ impl<'a> Writer<'a> {
         let name = reference["name"].as_str().filter(|name| !name.is_empty())?;
         let stated_kind = reference["kind"].as_str().filter(|kind| !kind.is_empty());
         let kind = stated_kind.unwrap_or(default_kind);
-        let namespace = if kind.starts_with("Cluster") {""} else {&*self.object.key.namespace};
+        let namespace = if kind.starts_with("Cluster") {
+            ""
+        } else {
+            &*self.object.key.namespace
+        };
         Some(SourceRef {
             field,
             object: ObjectRef::new(kind, namespace, name),

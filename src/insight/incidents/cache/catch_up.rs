@@ -57,7 +57,11 @@ impl Cache {
                 .diagnosis
                 .iter()
                 .any(|found| !found.wanted.is_empty());
-            let turn = if awaits_logs && cached.stamp.has_new_logs(case) {Turn::Logs} else {Turn::Old};
+            let turn = if awaits_logs && cached.stamp.has_new_logs(case) {
+                Turn::Logs
+            } else {
+                Turn::Old
+            };
             all.insert((
                 turn,
                 Some(cached.stamp.time()),

@@ -359,9 +359,9 @@ impl Cache {
         known: &FxHashSet<&ObjectRef>,
     ) -> NewSweep {
         let mut notable = Vec::new();
-let mut other_inputs = Inputs::default();
+        let mut other_inputs = Inputs::default();
         let mut diagnoses = Vec::new();
-let mut computed = 0;
+        let mut computed = 0;
         let recording = Recording::new(case);
         for subject in candidates::subjects(case.inventory, namespace) {
             let (is_left, inputs) = recording.run(|case| {

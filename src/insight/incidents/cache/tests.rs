@@ -38,7 +38,7 @@ fn case<'a>((dump, runbooks, profile): &'a (Dump, Runbooks, Profile)) -> Diagnos
 #[test]
 fn nothing_is_diagnosed_again_until_its_inputs_change() {
     let mut lab = lab();
-let mut cache = Cache::default();
+    let mut cache = Cache::default();
     cache.scan(&case(&lab), &[]);
     let all = cache.computed;
     cache.scan(&case(&lab), &[]);
@@ -58,11 +58,11 @@ let mut cache = Cache::default();
 #[test]
 fn an_unchanged_diagnosis_is_stored_once() {
     let mut lab = lab();
-let mut cache = Cache::default();
+    let mut cache = Cache::default();
     let before = cache.scan(&case(&lab), &[]);
     let subject = before.diagnoses.keys().find(|object| object.kind == "Pod");
     let subject = subject.unwrap();
-let computed = cache.computed;
+    let computed = cache.computed;
     let pod = lab.0.inventory.object(subject).unwrap();
     lab.0
         .inventory
@@ -78,7 +78,7 @@ let computed = cache.computed;
 #[test]
 fn a_starting_pod_is_diagnosed_again_when_a_grace_period_ends() {
     let mut lab = lab();
-let mut cache = Cache::default();
+    let mut cache = Cache::default();
     let start = lab.0.now;
     let mut pod = Pod {
         node: Some("node1".into()),
@@ -111,7 +111,7 @@ let mut cache = Cache::default();
 #[test]
 fn a_healthy_diagnosis_is_kept_only_when_it_is_asked_for() {
     let lab = lab();
-let mut cache = Cache::default();
+    let mut cache = Cache::default();
     let case = case(&lab);
     cache.scan(&case, &[]);
     let mut dropped = cache
@@ -225,9 +225,9 @@ fn rows(incidents: &[Incident]) -> BTreeSet<String> {
 #[test]
 fn the_scan_of_the_console_equals_a_fresh_one_after_random_changes() {
     let mut lab = lab();
-let mut cache = Cache::continuous();
+    let mut cache = Cache::continuous();
     let mut random = fastrand::Rng::with_seed(19);
-let mut changes = Vec::new();
+    let mut changes = Vec::new();
     for _ in 0..60 {
         changes.push(change_something(&mut lab.0, &mut random));
         let logs = &cache.compact_logs(&case(&lab));
@@ -257,7 +257,7 @@ fn work(lab: &mut (Dump, Runbooks, Profile), cache: &mut Cache) -> usize {
 #[test]
 fn another_restart_costs_no_diagnosis_unless_it_ends_differently() {
     let mut lab = lab();
-let mut cache = Cache::continuous();
+    let mut cache = Cache::continuous();
     let crashing = lab
         .0
         .inventory
@@ -275,7 +275,7 @@ let mut cache = Cache::continuous();
     };
     let all = crash(20, 1);
     let same = crash(21, 1);
-let other = crash(22, 139);
+    let other = crash(22, 139);
     assert!(
         same == 0 && (1..all / 3).contains(&other),
         "{same} and {other} of {all}"
@@ -285,7 +285,7 @@ let other = crash(22, 139);
 #[test]
 fn a_log_that_is_read_again_costs_diagnoses_only_if_it_says_something_new() {
     let mut lab = lab();
-let mut cache = Cache::continuous();
+    let mut cache = Cache::continuous();
     let pod = lab
         .0
         .inventory
@@ -303,7 +303,7 @@ let mut cache = Cache::continuous();
     };
     let all = read("INFO served request 1\n");
     let same = read("INFO served request 2\n");
-let other = read("ERROR write /data/x: no space left on device\n");
+    let other = read("ERROR write /data/x: no space left on device\n");
     assert!(
         same <= 3 && (same + 1..all / 4).contains(&other),
         "{same} and {other} of {all}"

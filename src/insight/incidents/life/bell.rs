@@ -82,7 +82,11 @@ pub(crate) struct Bell {
 impl Bell {
     /// Notes whether the API server answers.
     pub(crate) fn hear(&mut self, is_answering: bool, now: Time) {
-        self.silence = if is_answering {None} else {self.silence.or(Some((now, false)))};
+        self.silence = if is_answering {
+            None
+        } else {
+            self.silence.or(Some((now, false)))
+        };
     }
 
     /// Returns the titles to announce now, data at risk first.

@@ -85,7 +85,11 @@ impl<'a> Return<'a> {
         let each = old
             .iter()
             .filter_map(|pod| new_restarts(pod, before)?.checked_div(containers(pod)));
-        let restarts = if has_restarted {each.min().unwrap_or_default().max(1)} else {0};
+        let restarts = if has_restarted {
+            each.min().unwrap_or_default().max(1)
+        } else {
+            0
+        };
         let config = node.meta.annotations.get(node_update::CURRENT_CONFIG);
         let is_updated = mark
             .zip(config)

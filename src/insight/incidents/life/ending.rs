@@ -246,7 +246,11 @@ impl Judge<'_> {
                 .alerts
                 .iter()
                 .flat_map(|firing| &firing.alerts);
-            return if firing.any(|alert| alert.name() == object.key.name) {Verdict::unconfirmed("an alert of its name still fires")} else {Verdict::repaired("the alert no longer fires")};
+            return if firing.any(|alert| alert.name() == object.key.name) {
+                Verdict::unconfirmed("an alert of its name still fires")
+            } else {
+                Verdict::repaired("the alert no longer fires")
+            };
         }
         if object.is_guest() {
             return self.guest(object);
@@ -389,7 +393,11 @@ impl Judge<'_> {
                 None => Verdict::not_reported(),
             };
         }
-        if guest.status == "running" && has_started {Verdict::repaired("it runs again")} else {Verdict::not_reported()}
+        if guest.status == "running" && has_started {
+            Verdict::repaired("it runs again")
+        } else {
+            Verdict::not_reported()
+        }
     }
 }
 

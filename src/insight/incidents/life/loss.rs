@@ -51,7 +51,7 @@ fn fate(
     let has_successor = inventory.volumes.find("", pv).is_some()
         || manifest.is_some_and(|manifest| with_same_storage(inventory, manifest).is_some());
     let policy = &*mark.policy;
-let phase = &*mark.phase;
+    let phase = &*mark.phase;
     let unknown = |reason: String| Some(Fate::Unknown(reason));
     match (phase, holder) {
         _ if has_successor && (policy != DELETE || holder.is_some()) => Some(Fate::Continued),
@@ -89,7 +89,11 @@ fn judge(inventory: &Inventory, mark: &VolumeMark, was_at_risk: bool) -> (Ending
         return (Ending::Removed, "the deletion was confirmed".into());
     } else if mark.is_displaced {
         return (Ending::Removed, "a rebind had displaced its volume".into());
-    } else if inventory.claims.get(&pvc).is_some_and(|claim| is_replaced(claim)) {
+    } else if inventory
+        .claims
+        .get(&pvc)
+        .is_some_and(|claim| is_replaced(claim))
+    {
         "its PVC is on a new volume".into()
     } else if inventory.pods_of_claim(&pvc).next().is_some()
         || !mounted_by(inventory, &pvc).is_empty()
@@ -169,7 +173,10 @@ impl IncidentLog {
     /// Returns what else it knows of former volumes.
     pub(crate) fn volume_past(&self, inventory: &Inventory) -> VolumePast {
         let mut past = VolumePast::default();
-        let summary = self.summary.as_ref().filter(|summary| summary.is_of(inventory));
+        let summary = self
+            .summary
+            .as_ref()
+            .filter(|summary| summary.is_of(inventory));
         for saved in &inventory.keeping().saved {
             let mark = summary.and_then(|summary| summary.volumes.get(&*saved.name));
             let policy = mark.map(|mark| mark.last_policy(inventory, Some(saved)));

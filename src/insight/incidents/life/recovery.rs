@@ -25,7 +25,7 @@ pub(crate) fn is_recovering(inventory: &Inventory, profile: &Profile, cause: &Ca
     // The usage is measured only now and then, and may be from before an expansion.
     let has_room = || {
         let pvc = inventory.claims.get(&cause.object.key)?;
-let mut usage = inventory.volume_usage.get(&cause.object.key)?.clone();
+        let mut usage = inventory.volume_usage.get(&cause.object.key)?.clone();
         let size = pvc.capacity.value().unsigned_abs();
         if size > usage.capacity + usage.capacity / 5 {
             usage.capacity = size;

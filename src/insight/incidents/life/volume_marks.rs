@@ -124,7 +124,9 @@ impl VolumeMark {
     pub(super) fn last_policy(&self, inventory: &Inventory, saved: Option<&SavedVolume>) -> Text {
         match inventory.removed_volume(&self.uid) {
             Some(last) => last.reclaim.clone(),
-            None if self.gone.is_none() && saved.is_some_and(|summary| summary.saved > self.seen) => {
+            None if self.gone.is_none()
+                && saved.is_some_and(|summary| summary.saved > self.seen) =>
+            {
                 RETAIN.into()
             }
             None if self.policy.is_empty() => DELETE.into(),
@@ -139,7 +141,9 @@ impl VolumeMark {
         if let Some(pvc) = bound_pvc(inventory, pv) {
             self.see_pvc(inventory, pvc, look);
             self.is_left_alone = is_left_alone(inventory, pv, pvc);
-        } else if self.pvc.is_empty() && let Some((key, uid)) = pv.claim.as_ref() {
+        } else if self.pvc.is_empty()
+            && let Some((key, uid)) = pv.claim.as_ref()
+        {
             (self.pvc, self.pvc_uid) = (key.to_string(), uid.clone());
         }
     }

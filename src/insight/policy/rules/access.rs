@@ -38,8 +38,8 @@ pub(super) fn find(cx: &PolicyContext<'_>) -> Vec<Finding> {
 
 fn account_finding(cx: &PolicyContext<'_>, account: &Key) -> Finding {
     let id = "service-account-too-broad";
-let severity = Severity::Critical;
-let kind = "ServiceAccount";
+    let severity = Severity::Critical;
+    let kind = "ServiceAccount";
     let existing = cx
         .inventory
         .custom(kind)
@@ -93,5 +93,9 @@ fn full_secret_access(rule: &Value) -> Option<&str> {
     let in_core_group = rule["apiGroups"].is_null() || has("apiGroups", &["", "*"]).is_some();
     let any_name = rule["resourceNames"].as_array().is_none_or(Vec::is_empty);
     has("verbs", &["*"])?;
-    if in_core_group && any_name { has("resources", &["secrets", "*"]) } else { None }
+    if in_core_group && any_name {
+        has("resources", &["secrets", "*"])
+    } else {
+        None
+    }
 }

@@ -23,7 +23,7 @@ pub(in crate::insight::policy) fn check(cx: &PolicyContext<'_>) -> (Vec<Finding>
         return Default::default();
     };
     let mut findings = Vec::new();
-let mut unknown = Vec::new();
+    let mut unknown = Vec::new();
     let guests = cx
         .inventory
         .proxmox
@@ -97,7 +97,7 @@ fn differs(
             continue;
         };
         let name = resource.name();
-let title = guest.title();
+        let title = guest.title();
         let (amount, actual) = match (*amount, resource.of(guest)) {
             (Some(amount), Some(actual)) => (amount, actual),
             (None, _) => {
@@ -112,7 +112,7 @@ let title = guest.title();
         let mut amounts = declared().filter_map(|size| size.amount);
         if !amounts.any(|amount| agrees(guest, resource, amount, actual)) {
             let actual = resource.format(actual);
-let amount = resource.format(amount);
+            let amount = resource.format(amount);
             let quote = format!("{name} of {title}: {actual}, but {amount} in {at} ({variable})");
             finding = finding.with_evidence(at.to_string(), quote);
         }

@@ -42,7 +42,7 @@ fn finding(cx: &PolicyContext<'_>, id: &str, severity: Severity, app: &App) -> F
 fn patch(app: &App, policy: Value) -> String {
     let change = json!({"spec": {"syncPolicy": policy}});
     let namespace = app.namespace_there();
-let name = &app.meta.key.name;
+    let name = &app.meta.key.name;
     manifest(
         Kind::App.as_str(),
         &Kind::App.api_version(),

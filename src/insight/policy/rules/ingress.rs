@@ -237,7 +237,9 @@ fn expiring(cx: &PolicyContext<'_>, certificate: &Custom) -> Option<Finding> {
     };
     let kind = Kind::Certificate.as_str();
     let mut finding = cx.finding("certificate-expiring", severity, kind, &certificate.meta);
-    if let Some(at) = expiry && within(rules.certificate_days) {
+    if let Some(at) = expiry
+        && within(rules.certificate_days)
+    {
         let days = left.map_or(0, |left| left.as_hours() / 24);
         let day = at.strftime("%Y-%m-%d");
         let quote = if days < 0 || left.is_some_and(|left| left.is_negative()) {
@@ -247,8 +249,8 @@ fn expiring(cx: &PolicyContext<'_>, certificate: &Custom) -> Option<Finding> {
         };
         finding = finding.with_evidence("status.notAfter", quote);
     }
-    if conditions.fails("Ready") && let Some(ready) = conditions
-        .condition("Ready")
+    if conditions.fails("Ready")
+        && let Some(ready) = conditions.condition("Ready")
     {
         finding = finding.with_evidence(
             "status.conditions[Ready]",

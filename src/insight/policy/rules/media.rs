@@ -84,7 +84,7 @@ fn on_slow_node(cx: &PolicyContext<'_>, workload: &PolicyWorkload<'_>) -> Option
             .unwrap_or_default()
     };
     let fast = weight(&is_fast);
-let slow = weight(&is_slow);
+    let slow = weight(&is_slow);
     let field = "affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution";
     let mut evidence = Vec::new();
     if slow > 0 && slow >= fast {

@@ -127,8 +127,13 @@ fn in_config_map(cx: &PolicyContext<'_>, map: &ConfigObject) -> Option<Finding> 
 
 /// Returns the worst severity among named values, and the values that have it.
 fn worst(suspects: &[(Text, Suspect)]) -> Option<(Severity, Vec<&(Text, Suspect)>)> {
-    let severity = suspects.iter().map(|(_, suspect)| suspect.severity()).min()?;
-    let worst = suspects.iter().filter(|(_, suspect)| suspect.severity() == severity);
+    let severity = suspects
+        .iter()
+        .map(|(_, suspect)| suspect.severity())
+        .min()?;
+    let worst = suspects
+        .iter()
+        .filter(|(_, suspect)| suspect.severity() == severity);
     Some((severity, worst.collect()))
 }
 

@@ -165,7 +165,7 @@ impl ContainerCheck<'_, '_> {
 
     fn root(&self) -> Option<Finding> {
         let own = &self.container.security;
-let pod = &self.workload.spec.security;
+        let pod = &self.workload.spec.security;
         let user = own.run_as_user.or(pod.run_as_user);
         let not_root = own.run_as_non_root.or(pod.run_as_non_root) == Some(true);
         let (at, quote) = match user {

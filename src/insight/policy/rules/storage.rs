@@ -256,8 +256,12 @@ fn not_kept(cx: &PolicyContext<'_>) -> Vec<Finding> {
             "its reclaim policy is not Retain",
         )
     });
-let classes: Vec<_> = if cx.only_namespace.is_none() { deleting_classes(cx.inventory).collect() } else { Vec::new() };
-let classes = classes.into_iter().map(|class| {
+    let classes: Vec<_> = if cx.only_namespace.is_none() {
+        deleting_classes(cx.inventory).collect()
+    } else {
+        Vec::new()
+    };
+    let classes = classes.into_iter().map(|class| {
         let kind = Kind::StorageClass.as_str();
         cx.finding("storage-class-not-retain", Severity::Low, kind, &class.meta)
             .with_evidence(

@@ -154,7 +154,9 @@ fn too_small(cx: &PolicyContext<'_>, machine: &CheckedVm<'_>) -> Option<Finding>
         domain["memory"] = json!({"guest": WINDOWS_MEMORY.in_manifest()});
     }
     let change = json!({"spec": {"template": {"spec": {"domain": domain}}}});
-    let has_instance_type = machine.vm.is_some_and(|vm| matches!(&vm.instance_type, (name, _) if !name.is_empty()));
+    let has_instance_type = machine
+        .vm
+        .is_some_and(|vm| matches!(&vm.instance_type, (name, _) if !name.is_empty()));
     Some(if has_instance_type || machine.vm.is_none() {
         finding
     } else {
@@ -165,7 +167,10 @@ fn too_small(cx: &PolicyContext<'_>, machine: &CheckedVm<'_>) -> Option<Finding>
 /// Returns the name of the operating system if it is Windows.
 fn windows(cx: &PolicyContext<'_>, machine: &CheckedVm<'_>) -> Option<Text> {
     let facts = cx.extras.vms.get(&machine.meta.key);
-    let preference = machine.vm.map(|vm| &vm.instance_type).map(|(_, preference)| preference);
+    let preference = machine
+        .vm
+        .map(|vm| &vm.instance_type)
+        .map(|(_, preference)| preference);
     let guest = machine.vmi.map(|vmi| &vmi.guest_os);
     let marked = [Some(machine.meta), machine.vmi.map(|vmi| &vmi.meta)]
         .into_iter()

@@ -21,7 +21,7 @@ use crate::{
         edit::{EditOp, FieldEdit, FieldPath, PathStep},
         group_of, join_truncated,
         json::{items, text},
-        repo_path::{file_name, is_within, parent},
+        repo_path::{self, is_within, parent},
     },
     yaml,
 };
@@ -102,7 +102,7 @@ impl<'a> Conventions<'a> {
         let mut referable = BTreeMap::<&str, Vec<&str>>::new();
         for object in site.checkout {
             if !COMMON_KINDS.contains(&object.kind()) {
-                let names = referable.entry(parent(&object.path)).or_default();
+                let names = referable.entry(repo_path::parent(&object.path)).or_default();
                 names.push(&object.name);
             }
         }
@@ -127,7 +127,11 @@ impl<'a> Conventions<'a> {
                     only: (!has_kind).then_some(LABELS),
                 };
                 follower.follow(&mut file.text, index, notes);
-if has_kind && objects.len() == 1 && let Some(name) = file_name(&models) && !paths.contains(&name) {
+                if has_kind
+                    && objects.len() == 1
+                    && let Some(name) = file_name(&models)
+                    && !paths.contains(&name)
+                {
                     paths.push(name.clone());
                     file.path = name;
                 }
@@ -153,7 +157,11 @@ if has_kind && objects.len() == 1 && let Some(name) = file_name(&models) && !pat
         for at in SERVED_BY {
             let own = new.pointer(at);
             let is_same = |one: &&Declared| one.manifest.pointer(at) == own;
-            if found.iter().any(is_same) {found.retain(is_same)} else {found.retain(|one| one.manifest.pointer(at).is_none())}
+            if found.iter().any(is_same) {
+                found.retain(is_same)
+            } else {
+                found.retain(|one| one.manifest.pointer(at).is_none())
+            }
         }
         let models = |objects: Vec<&'a Declared>| -> Vec<Model<'a>> {
             objects
@@ -162,7 +170,7 @@ if has_kind && objects.len() == 1 && let Some(name) = file_name(&models) && !pat
                 .collect()
         };
         let mut near = found.clone();
-let mut beside = found.clone();
+        let mut beside = found.clone();
         let (namespace, _) = self.new;
         near.retain(|one| one.namespace == namespace);
         beside.retain(|one| is_beside(one));
@@ -199,15 +207,17 @@ pub(super) fn file_name(models: &[Model<'_>]) -> Option<String> {
     let files = models
         .iter()
         .filter_map(|model| model.file.split(',').next());
-    let names: Vec<Value> = files.map(|file| file_name(file).into()).collect();
+    let names: Vec<Value> = files.map(|file| repo_path::file_name(file).into()).collect();
     let examples = names.iter().zip(models).map(|(value, model)| Example {
         value,
         names: &model.names,
     });
     let examples: Vec<Example<'_>> = examples.collect();
     let is_one_file = models.iter().all(|model| model.file == models[0].file);
-    if is_one_file { return None; }
-let (name, count) = commonest(&examples)?;
+    if is_one_file {
+        return None;
+    }
+    let (name, count) = commonest(&examples)?;
     let is_yaml = name.ends_with(".yaml") || name.ends_with(".yml");
     let is_usable = is_yaml && Syntax::Path.accepts(&name) && !name.starts_with("kustomization.");
     (count > 1 && is_usable).then_some(name)
@@ -232,7 +242,7 @@ impl Follower<'_> {
         let all = examples(self.models);
         let is_enough_alone = CONNECTING.contains(&kind.as_str()) && self.only.is_none();
         let mut taken = Vec::new();
-let mut left = Vec::new();
+        let mut left = Vec::new();
         for (of_kind, at, may_be_alone) in PLACES {
             let applies = (of_kind.is_empty() || of_kind == kind)
                 && self.only.is_none_or(|only| only == at)
@@ -240,10 +250,10 @@ let mut left = Vec::new();
             if !applies {
                 continue;
             }
-let Some(values) = parts(&all, |one| one.pointer(at)) else {
+            let Some(values) = parts(&all, |one| one.pointer(at)) else {
                 continue;
             };
-            let shared = self.comparison.shared(file_name(at), &values);
+            let shared = self.comparison.shared(repo_path::file_name(at), &values);
             for (name, edit) in edits(&object, at, shared.unwrap_or_default()) {
                 let edited = yaml::edit::apply(file, document, std::slice::from_ref(&edit));
                 match (edited, edit.apply(&mut object)) {
@@ -304,7 +314,7 @@ fn edits(object: &Value, at: &str, shared: Value) -> Vec<(String, FieldEdit)> {
                 });
             let edits = new.map(|(key, value)| {
                 let path = path.clone().keys(&[&key]);
-let op = EditOp::Set(value);
+                let op = EditOp::Set(value);
                 (key, FieldEdit { path, op })
             });
             edits.collect()
@@ -313,8 +323,8 @@ let op = EditOp::Set(value);
             let new = list.into_iter().filter(|item| !items(own).contains(item));
             let edits = new.map(|item| {
                 let path = path.clone();
-let op = EditOp::Append(item);
-                (file_name(at).to_owned(), FieldEdit { path, op })
+                let op = EditOp::Append(item);
+                (repo_path::file_name(at).to_owned(), FieldEdit { path, op })
             });
             edits.collect()
         }

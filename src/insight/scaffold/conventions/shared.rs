@@ -207,7 +207,7 @@ pub(crate) fn commonest(examples: &[Example<'_>]) -> Option<(String, usize)> {
         let Some(text) = value.as_str() else {
             return Vec::new();
         };
-if holds_secret("", value) {
+        if holds_secret("", value) {
             return Vec::new();
         }
         let mut offered = names.renamed(text);

@@ -141,7 +141,11 @@ impl<'a> Peers<'a> {
             "server_side": needs.is_server_side,
         }))?;
         let models = models(alike, placement);
-        let skipped: &[&str] = if needs.owns_namespace {&[]} else {&["managedNamespaceMetadata"]};
+        let skipped: &[&str] = if needs.owns_namespace {
+            &[]
+        } else {
+            &["managedNamespaceMetadata"]
+        };
         let follower = Follower {
             models: &models,
             comparison: Comparison {

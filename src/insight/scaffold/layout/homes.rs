@@ -59,7 +59,11 @@ impl Shape {
     fn like((entry, base): (&str, &str), (old, new): (&str, &str)) -> Option<Self> {
         let (folder, new_entry) = renamed(entry, old, new)?;
         let is_apart = !is_within(entry, base);
-        let base = if is_apart { renamed(base, old, new) } else { None };
+        let base = if is_apart {
+            renamed(base, old, new)
+        } else {
+            None
+        };
         Some(Self {
             folder,
             base: base.map_or_else(|| new_entry.clone(), |(_, base)| base),
@@ -169,7 +173,7 @@ fn below<'a>(
     if !has_chart && is_other {
         return Vec::new();
     }
-let Some(app) = app else {
+    let Some(app) = app else {
         return Vec::new();
     };
     let base = workloads.first().or(objects.first());

@@ -59,7 +59,7 @@ impl Placement<'_> {
         scaffold: &mut Scaffold,
     ) -> Result<(), ScaffoldError> {
         let name = &self.destination.name;
-let namespace = self.destination.namespace.as_str();
+        let namespace = self.destination.namespace.as_str();
         scaffold.notes.splice(..0, self.notes.iter().cloned());
         let argocd_namespace = self.argocd_namespace(site, &mut scaffold.notes);
         let mut objects = duplicates::objects_in(&scaffold.files)?;
@@ -92,8 +92,7 @@ let namespace = self.destination.namespace.as_str();
         scaffold.steps.extend((!is_labelled).then_some(step));
 
         if self.purpose != Purpose::Operator {
-            let conventions =
-                Conventions::new(site, (namespace, name), parent(&self.shape.folder));
+            let conventions = Conventions::new(site, (namespace, name), parent(&self.shape.folder));
             conventions.apply(&mut scaffold.files, &mut scaffold.notes);
         }
         let patch = match label {
@@ -124,7 +123,9 @@ let namespace = self.destination.namespace.as_str();
         missing.add_for_admin(name, &self.folder(), (is_shared, is_synced), scaffold)?;
 
         objects.extend(duplicates::objects_in(&scaffold.files[generated..])?);
-        if self.via == Via::Set && let Some(app) = self.app.as_ref() {
+        if self.via == Via::Set
+            && let Some(app) = self.app.as_ref()
+        {
             let mut manifest = app.manifest.clone();
             manifest["apiVersion"] = app.by.manifest["apiVersion"].clone();
             manifest["kind"] = "Application".into();
@@ -213,7 +214,7 @@ let namespace = self.destination.namespace.as_str();
                 (None, None, Vec::new())
             }
             NamespaceIn::Application | NamespaceIn::Overlay => (Some(namespace), None, Vec::new()),
-NamespaceIn::Base(files) => (None, (base != entry).then_some(namespace), files),
+            NamespaceIn::Base(files) => (None, (base != entry).then_some(namespace), files),
         };
         let is_set = is_default || (self.shape.is_kustomized && in_entry.or(in_base).is_some());
         let mut workloads = self
@@ -230,7 +231,7 @@ NamespaceIn::Base(files) => (None, (base != entry).then_some(namespace), files),
         }
         let paths = |files: &[NewFile]| files.iter().map(|file| file.path.clone()).collect();
         let mut of_base: Vec<String> = paths(&scaffold.files);
-let mut of_entry: Vec<String> = paths(&others);
+        let mut of_entry: Vec<String> = paths(&others);
         for file in &mut scaffold.files {
             file.path = format!("{base}/{}", file.path);
         }
@@ -305,7 +306,9 @@ let mut of_entry: Vec<String> = paths(&others);
             .map(|file| (file.path.clone(), Vec::new()));
         let mut new: Documents = new.collect();
         let parameters = self.parameters.iter();
-        new.extend(parameters.map(|file| (file.path.clone(), yaml::readable_documents(&file.text))));
+        new.extend(
+            parameters.map(|file| (file.path.clone(), yaml::readable_documents(&file.text))),
+        );
         for app in DeclaredApp::all(site.checkout, &[site.files, &new]) {
             for (directory, source) in app.directories() {
                 let is_own = self.via == Via::Set && directory == self.shape.entry;
@@ -412,7 +415,11 @@ fn with_namespace(site: Site<'_>, text: &str, namespace: &str) -> String {
         let needs_it = yaml::readable_documents(document).iter().any(|object| {
             kinds::of(site, &[], object).namespaced && object["metadata"]["namespace"].is_null()
         });
-        let parts = if needs_it { document.split_once(NAME) } else { None };
+        let parts = if needs_it {
+            document.split_once(NAME)
+        } else {
+            None
+        };
         match parts.and_then(|(head, rest)| Some((head, rest.split_once('\n')?))) {
             Some((head, (name, rest))) => {
                 format!(

@@ -141,7 +141,11 @@ impl<'a> Placement<'a> {
             let values: Vec<(Value, Names)> = values.collect();
             let examples = as_examples(&values);
             let shared = Comparison::default().shared("namespace", &examples);
-            if applications(&examples) > 1 && self.purpose != Purpose::Operator { shared } else { None }
+            if applications(&examples) > 1 && self.purpose != Purpose::Operator {
+                shared
+            } else {
+                None
+            }
         });
         if let Some(Value::String(namespace)) = shared {
             self.use_namespace(&namespace, &source);
@@ -155,11 +159,19 @@ impl<'a> Placement<'a> {
             && let Some((path, values, missing)) = self.parameter_file(site)
         {
             found = self.generated(site, Some((&path, &values)));
-            let text = if path.ends_with(".json") {serde_json::to_string_pretty(&values)
+            let text = if path.ends_with(".json") {
+                serde_json::to_string_pretty(&values)
                     .ok()
-                    .map(|text| text + "\n")} else {yaml::to_string(&values).ok()};
-if text.is_none() { found = None; }
-if found.is_some() && let Some(text) = text {
+                    .map(|text| text + "\n")
+            } else {
+                yaml::to_string(&values).ok()
+            };
+            if text.is_none() {
+                found = None;
+            }
+            if found.is_some()
+                && let Some(text) = text
+            {
                 if !missing.is_empty() {
                     self.notes.push(format!(
                         "Set these in {}, where each neighbour has its own value: {}.",
@@ -211,7 +223,11 @@ if found.is_some() && let Some(text) = text {
         parameters: Option<(&String, &Value)>,
     ) -> Option<DeclaredApp<'a>> {
         let Shape { entry, base, .. } = &self.shape;
-        let file = if self.shape.is_kustomized {"kustomization.yaml"} else {"deployment.yaml"};
+        let file = if self.shape.is_kustomized {
+            "kustomization.yaml"
+        } else {
+            "deployment.yaml"
+        };
         let new = [entry, base].map(|dir| (format!("{dir}/{file}"), Vec::new()));
         let mut new = Documents::from(new);
         new.extend(parameters.map(|(path, values)| (path.clone(), vec![values.clone()])));
@@ -231,7 +247,7 @@ if found.is_some() && let Some(text) = text {
             name, namespace, ..
         } = &self.destination;
         let mut path = None;
-let mut values = Vec::new();
+        let mut values = Vec::new();
         for neighbour in &self.neighbours {
             let file = neighbour.app.as_ref()?.parameter_file.as_ref()?;
             let names = Names::new(&neighbour.name, name);

@@ -143,7 +143,7 @@ impl<'a> Backups<'a> {
             Freshness::Live(_) => {
                 let excluded = self.backups.iter().find_map(|backup| {
                     let name = backup.object.meta.name();
-let pattern = backup.filters.exclusion_of(namespace)?;
+                    let pattern = backup.filters.exclusion_of(namespace)?;
                     Some(format!("; {name} excludes it by `{pattern}`"))
                 });
                 Coverage::new(
@@ -297,8 +297,10 @@ let pattern = backup.filters.exclusion_of(namespace)?;
         if record.is_of_vm_pod(self.inventory) {
             return none(THROUGH_VM_POD);
         }
-        if !record.kind.is_snapshot() { return None; }
-let is_deleted = deleted?;
+        if !record.kind.is_snapshot() {
+            return None;
+        }
+        let is_deleted = deleted?;
         let sharing = self.records.contents.sharing(record);
         let handle = sharing.iter().find_map(|shared| handle(shared.content));
         let handle = handle.map(|(_, handle)| handle);
@@ -316,7 +318,7 @@ let is_deleted = deleted?;
             .filter_map(|binding| binding.deleted_with())
             .chain(own);
         let tie = if is_cloned { None } else { tie.err() };
-match tie {
+        match tie {
             Some(tie @ TiedToVolume::Known(_)) => Some(tied(&tie)),
             _ if keys.any(|key| is_deleted(&key)) => none(DELETED_TOO),
             tie => tie.as_ref().map(tied),

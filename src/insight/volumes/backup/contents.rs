@@ -39,7 +39,11 @@ impl<'a> Binding<'a> {
             kind: RecordKind::VolumeSnapshotContent,
             object: self.content,
         };
-        if self.is_retained() { None } else { content.snapshot() }
+        if self.is_retained() {
+            None
+        } else {
+            content.snapshot()
+        }
     }
 }
 
@@ -78,7 +82,11 @@ impl<'a> Contents<'a> {
 
     /// The bindings of the stored snapshot that a record names; empty if no content of it is known.
     pub(super) fn sharing(&self, record: Record<'_>) -> &[Binding<'a>] {
-        let index = if record.kind.is_snapshot() { self.by_object.get(&record.object.meta.key) } else { None };
+        let index = if record.kind.is_snapshot() {
+            self.by_object.get(&record.object.meta.key)
+        } else {
+            None
+        };
         index.map_or(&[], |index| &self.stored[*index])
     }
 

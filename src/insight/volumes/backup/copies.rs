@@ -80,8 +80,10 @@ impl<'a> Copies<'a> {
 
     /// The VolumeSnapshot that a content is bound to, unless that is gone or being deleted.
     pub(crate) fn snapshot_of(&self, content: &Custom) -> Option<&'a Custom> {
-        if content.kind != CONTENT { return None; }
-let record = as_record(content)?;
+        if content.kind != CONTENT {
+            return None;
+        }
+        let record = as_record(content)?;
         let snapshot = self.records.contents.binding(record)?.snapshot;
         snapshot.filter(|snapshot| snapshot.meta.deleting.is_none())
     }
@@ -107,7 +109,9 @@ let record = as_record(content)?;
 
     fn source(&self, sources: &HashMap<&str, &Key>, copy: &Custom) -> Option<Key> {
         let copies = [Some(copy), self.snapshot_of(copy)].into_iter();
-        let mut recorded = copies.flatten().filter_map(|copy| sources.get(&*copy.meta.uid));
+        let mut recorded = copies
+            .flatten()
+            .filter_map(|copy| sources.get(&*copy.meta.uid));
         recorded.next().map(|key| (*key).clone()).or_else(|| {
             // A kept PV still names the PVC that is gone.
             let source = copy.text("spec.source.volumeHandle")?;

@@ -128,7 +128,7 @@ impl Backups<'_> {
 
     fn recorded_copies(&self, is_deleted: &dyn Fn(&ObjectRef) -> bool) -> Copies {
         let records = &self.records;
-let mut copies = Copies::new();
+        let mut copies = Copies::new();
         // a VolumeSnapshot and its content are one copy
         let title_of = |record: Record<'_>| {
             let first = records

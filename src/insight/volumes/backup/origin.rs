@@ -165,7 +165,11 @@ impl<'a> VolumeHistory<'a> {
             (_, CopiedFrom::Unknown) => 0,
             (Preferred::Of(own), CopiedFrom::Volume(pv)) if own.meta.key == pv.meta.key => 0,
             (_, CopiedFrom::Volume(pv))
-                if !was_chosen(pv) && self.all.iter().any(|other| first_use(other) < first_use(pv)) =>
+                if !was_chosen(pv)
+                    && self
+                        .all
+                        .iter()
+                        .any(|other| first_use(other) < first_use(pv)) =>
             {
                 2
             }

@@ -215,7 +215,8 @@ impl<'a> Records<'a> {
                 }
                 // an imported snapshot names its PVC only through another object with the same handle
                 let sharing = records.contents.sharing(record).iter();
-                let mut naming = std::iter::once(record).chain(sharing.flat_map(|binding| binding.records()));
+                let mut naming =
+                    std::iter::once(record).chain(sharing.flat_map(|binding| binding.records()));
                 let by_handle = records
                     .contents
                     .volume_handle(record)
@@ -247,7 +248,10 @@ impl<'a> Records<'a> {
 
     /// The disk of a VirtualMachineSnapshot that a snapshot is the copy of.
     pub(super) fn disk(&self, record: Record<'_>) -> Option<&DiskCopy<'a>> {
-        let bound = self.contents.binding(record).and_then(|binding| binding.snapshot);
+        let bound = self
+            .contents
+            .binding(record)
+            .and_then(|binding| binding.snapshot);
         let key = &bound.unwrap_or(record.object).meta.key;
         let mut disks = self.disks.iter();
         disks.find(|disk| record.kind.is_snapshot() && disk.snapshot == *key)

@@ -32,7 +32,11 @@ impl Backups<'_> {
         // Of equal ones the last is taken, which is then the newest.
         let coverages = backups.into_iter().rev().map(|backup| {
             let object = backup.object;
-            let (status, reason) = if is_deleted(&object.reference()) {(BackupStatus::None, "is deleted too".to_owned())} else {self.secret_in(backup, secret)};
+            let (status, reason) = if is_deleted(&object.reference()) {
+                (BackupStatus::None, "is deleted too".to_owned())
+            } else {
+                self.secret_in(backup, secret)
+            };
             let name = object.meta.name();
             let taken = ended(object).or_else(|| began(object));
             let age = taken.map(|at| format!(" ({})", ago(at, self.now)));

@@ -81,7 +81,9 @@ pub(crate) fn outlives_volume(
     };
     let mut entries = KNOWN.snapshot.iter();
     let entry = entries
-        .find(|entry| entry.is_for_driver(driver, attributes) && entry.is_for_snapshot(handle, class))
+        .find(|entry| {
+            entry.is_for_driver(driver, attributes) && entry.is_for_snapshot(handle, class)
+        })
         .ok_or_else(|| TiedToVolume::UnknownDriver(driver.to_string()))?;
     match &entry.lost {
         Some(reason) => Err(TiedToVolume::Known(reason)),

@@ -52,7 +52,7 @@ pub(super) fn disk_copies(inventory: &Inventory) -> Vec<DiskCopy<'_>> {
             owner.is_some_and(|owner| owner.meta.deleting.is_some() && deletes_content(owner));
         for disk in content.list("spec.volumeBackups") {
             let name = &disk["volumeSnapshotName"];
-let pvc = &disk["persistentVolumeClaim"]["metadata"];
+            let pvc = &disk["persistentVolumeClaim"]["metadata"];
             let (Some(snapshot), Some(pvc_name)) = (name.as_str(), pvc["name"].as_str()) else {
                 continue;
             };

@@ -141,6 +141,6 @@ fn is_in_range(range: &str, capacity: Quantity) -> Option<bool> {
         text => text.parse().ok(),
     };
     let low = parse(low)?;
-let high = parse(high)?;
+    let high = parse(high)?;
     Some(low <= capacity && (high == Quantity::ZERO || capacity <= high))
 }

@@ -112,7 +112,9 @@ pub(crate) fn snapshot_class<'a>(
         let survives = |class: &Custom| outlives_volume(inventory, pvc, None, Some(class));
         let tie = classes.iter().find_map(|class| survives(class).err());
         classes.retain(|class| survives(class).is_ok());
-        if classes.is_empty() && let Some(tie) = tie {
+        if classes.is_empty()
+            && let Some(tie) = tie
+        {
             return Err(tie.into());
         }
     }
@@ -208,7 +210,8 @@ fn check_can_run(inventory: &Inventory, velero: &str, pod: &Pod) -> Result<Optio
 fn is_node_agent(pod: &Pod) -> bool {
     let owner = pod.meta.controller();
     let is_agent = pod.meta.labels.is("role", NODE_AGENT)
-        || owner.is_some_and(|owner| owner.kind == "DaemonSet" && owner.name.starts_with(NODE_AGENT));
+        || owner
+            .is_some_and(|owner| owner.kind == "DaemonSet" && owner.name.starts_with(NODE_AGENT));
     is_agent && pod.is_ready() && pod.meta.deleting.is_none()
 }
 
@@ -269,7 +272,9 @@ fn first_named_object(pod: &PodSpec) -> Option<String> {
         EnvValue::Secret(name, ..) => secret(name),
         _ => None,
     });
-    let sources = pod.all_containers().flat_map(|container| &container.env_from);
+    let sources = pod
+        .all_containers()
+        .flat_map(|container| &container.env_from);
     let sources = sources.filter_map(|source| match source {
         EnvFrom::ConfigMap(name, _) => config_map(name),
         EnvFrom::Secret(name, _) => secret(name),

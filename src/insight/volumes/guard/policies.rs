@@ -111,7 +111,7 @@ fn of_namespaces(exclusions: &Exclusions) -> Value {
 
 fn of_retain(exclusions: &Exclusions) -> Value {
     let is_bound = is_bound("oldObject");
-let name = "object.metadata.name";
+    let name = "object.metadata.name";
     let is_created = "request.operation == 'CREATE'";
     let is_harmless = format!("{is_created} || {}", has_retain("object"));
 
@@ -206,14 +206,14 @@ fn is_excluded(pv: &str, exclusions: &Exclusions) -> Vec<String> {
     let mut conditions = vec![opts_out(pv)];
     if !exclusions.pvcs.is_empty() {
         let pvc = pvc_of(pv);
-let pattern = regex_of(&exclusions.pvcs);
+        let pattern = regex_of(&exclusions.pvcs);
         conditions.push(format!(
             "has({pv}.spec.claimRef) && {pvc}.matches({pattern})"
         ));
     }
     if !exclusions.classes.is_empty() {
         let class = format!("{pv}.spec.storageClassName");
-let pattern = regex_of(&exclusions.classes);
+        let pattern = regex_of(&exclusions.classes);
         conditions.push(format!("(has({class}) ? {class} : '').matches({pattern})"));
     }
     conditions
@@ -244,7 +244,7 @@ fn is_temporary(rule: &Rule) -> String {
                 group => format!("o.apiVersion.startsWith('{group}/')"),
             };
             let kinds = kinds.join("', '");
-let name = has_name(rule.name, "o.name", "o.uid");
+            let name = has_name(rule.name, "o.name", "o.uid");
             format!(
                 "has({owners}) && size({owners}) == 1 && {owners}.all(o, {in_group} && o.kind in ['{kinds}']{name})"
             )

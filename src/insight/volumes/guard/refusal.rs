@@ -31,8 +31,8 @@ impl Refusal {
         let (policy, rest) = denial.split_once('\'')?;
         let (_, message) = rest.split_once("denied request: ")?;
         let subject = |start: &str| {
-        let (subject, _) = message.strip_prefix(start)?.split_once(". ")?;
-        Some(subject)
+            let (subject, _) = message.strip_prefix(start)?.split_once(". ")?;
+            Some(subject)
         };
         let pvc = || subject(DELETES_PVC)?.split_once('/');
         match (policy, subject(TAKES_RETAIN)) {

@@ -39,7 +39,7 @@ pub(crate) fn deleting_classes(inventory: &Inventory) -> impl Iterator<Item = &S
 /// owner of a class, so most operators leave another mark.
 pub(crate) fn operator_of(class: &StorageClass) -> Option<String> {
     let meta = &class.meta;
-let name = class.meta.name();
+    let name = class.meta.name();
     if let Some(owner) = meta.owners.first() {
         return Some(format!("{} {}", owner.kind, owner.name));
     }

@@ -65,8 +65,10 @@ pub(crate) fn is_bound(pv: &Volume) -> bool {
 
 /// The PVC that a PV is bound to.
 pub(crate) fn bound_pvc<'a>(inventory: &'a Inventory, pv: &Volume) -> Option<&'a Claim> {
-    if !is_bound(pv) { return None; }
-let (key, uid) = pv.claim.as_ref()?;
+    if !is_bound(pv) {
+        return None;
+    }
+    let (key, uid) = pv.claim.as_ref()?;
     let pvc = inventory.claims.get(key)?;
     (uid.is_empty() || pvc.meta.uid.is_empty() || *uid == pvc.meta.uid).then_some(&**pvc)
 }
@@ -77,9 +79,11 @@ pub(crate) fn managing_app(pv: &Meta) -> Option<&str> {
     let is_from_elsewhere = ["meta.helm.sh/release-name", PROVISIONED_BY]
         .iter()
         .any(|key| pv.annotations.get(key).is_some());
-if is_from_elsewhere { return pv.tracking_app(); }
-let label = pv.labels.get("app.kubernetes.io/instance");
-pv.tracking_app().or(label.map(|app| &**app))
+    if is_from_elsewhere {
+        return pv.tracking_app();
+    }
+    let label = pv.labels.get("app.kubernetes.io/instance");
+    pv.tracking_app().or(label.map(|app| &**app))
 }
 
 pub(super) fn opts_out(meta: &Meta) -> bool {
@@ -152,9 +156,10 @@ impl<'a> BoundVolumes<'a> {
     pub(crate) fn to_note(&self, inventory: &Inventory) -> impl Iterator<Item = &'a Volume> {
         self.kept.iter().copied().filter(|pv| {
             let reason = |pvc| why_left_alone(pv, pvc, &inventory.keeping().exclusions);
-            if !lacks_note(pv) { return false; }
-let reason = bound_pvc(inventory, pv)
-                .map(reason);
+            if !lacks_note(pv) {
+                return false;
+            }
+            let reason = bound_pvc(inventory, pv).map(reason);
             matches!(reason, Some(None | Some(LeftAlone::Temporary(_))))
         })
     }

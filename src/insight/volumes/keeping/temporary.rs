@@ -138,11 +138,12 @@ impl Name {
 impl Rule {
     fn describe(&self, pvc: &Claim) -> Option<String> {
         let name = pvc.meta.name();
-let purpose = self.purpose;
+        let purpose = self.purpose;
         match self.sign {
             Sign::Label { key, value } => {
                 let found: &str = pvc.meta.labels.get(key)?;
-                let fits = value.is_none_or(|wanted| wanted == found) && self.name.fits(name, found, found);
+                let fits = value.is_none_or(|wanted| wanted == found)
+                    && self.name.fits(name, found, found);
                 fits.then(|| purpose.into())
             }
             Sign::Owner { group, kinds } => {

@@ -51,9 +51,11 @@ pub(super) fn migration_obstacle(world: &World, migration: &Value) -> Option<Str
     if has_ended(&vmi) {
         return Some("Cannot migrate VMI in finalized state.".into());
     }
-    if let Some(blocker) = condition(&vmi, "LiveMigratable").filter(|condition| condition["status"] == "False") {
+    if let Some(blocker) =
+        condition(&vmi, "LiveMigratable").filter(|condition| condition["status"] == "False")
+    {
         let reason = text(blocker, "/reason");
-let message = text(blocker, "/message");
+        let message = text(blocker, "/message");
         return Some(format!(
             "Cannot migrate VMI, Reason: {reason}, Message: {message}"
         ));
@@ -82,10 +84,12 @@ fn restore_obstacle(world: &World, restore: &Value) -> Option<String> {
 /// Returns the denial of a launcher pod's eviction, if the VM's eviction strategy keeps the pod. A
 /// VMI that is to leave its node is marked for that.
 pub(crate) fn intercept_eviction(world: &World, pod: &Value, dry: bool) -> Option<Response> {
-    if !launcher::is_active(pod) { return None; }
-let vmi = launcher::vmi_of(world, pod)?;
+    if !launcher::is_active(pod) {
+        return None;
+    }
+    let vmi = launcher::vmi_of(world, pod)?;
     let (namespace, name) = key(&vmi);
-let node = &vmi["status"]["nodeName"];
+    let node = &vmi["status"]["nodeName"];
     let deny = |cause: &str| {
         let webhook = "virt-launcher-eviction-interceptor.kubevirt.io";
         Some(denial(429, webhook, cause))

@@ -116,7 +116,11 @@ pub(crate) fn handle(
         return Refusal::NotFound(kind).response(kind, name);
     };
     let options: Value = serde_json::from_slice(body).unwrap_or(Value::Null);
-    let grace_period = if verb == "stop" { options["gracePeriod"].as_i64() } else { None };
+    let grace_period = if verb == "stop" {
+        options["gracePeriod"].as_i64()
+    } else {
+        None
+    };
     let vmi = world.find(VMI, namespace, name);
     let effect = match verb {
         "start" => start(&object, vmi.as_ref()),
@@ -132,7 +136,9 @@ pub(crate) fn handle(
     };
     if !items(&options["dryRun"]).contains(&json!("All")) {
         if let Some((vmi, seconds)) = vmi.zip(grace_period) {
-            update(world, &vmi, |stored| stored["spec"][GRACE_PERIOD] = json!(seconds));
+            update(world, &vmi, |stored| {
+                stored["spec"][GRACE_PERIOD] = json!(seconds)
+            });
         }
         apply(world, &object, effect);
     }

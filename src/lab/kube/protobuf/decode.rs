@@ -68,7 +68,9 @@ fn put(out: &mut Map<String, Value>, field: &Field, part: &WireValue<'_>) -> Opt
             let mut entry_value = Value::Null;
             for (number, part) in parts(raw)? {
                 match (number, &part) {
-                    (1, WireValue::Bytes(key)) => entry_key = String::from_utf8(key.to_vec()).ok()?,
+                    (1, WireValue::Bytes(key)) => {
+                        entry_key = String::from_utf8(key.to_vec()).ok()?
+                    }
                     _ => entry_value = value(field.ty, &part)?,
                 }
             }
@@ -103,7 +105,7 @@ fn value(of: Type, part: &WireValue<'_>) -> Option<Value> {
 /// Decodes a message that JSON represents as a scalar.
 fn scalar(of: Type, raw: &[u8]) -> Option<Value> {
     let mut text = None;
-let mut integers = [0_i64; 3];
+    let mut integers = [0_i64; 3];
     for (number, part) in parts(raw)? {
         match part {
             WireValue::Bytes(raw) => text = Some(std::str::from_utf8(raw).ok()?.to_owned()),

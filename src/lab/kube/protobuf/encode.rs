@@ -177,7 +177,9 @@ pub(crate) fn list<'v>(
         message_of(kind)
     };
     let mut raw = Vec::new();
-    if let Some(meta) = SCHEMA.names.get("meta.ListMeta").copied() && let Some(item) = item {
+    if let Some(meta) = SCHEMA.names.get("meta.ListMeta").copied()
+        && let Some(item) = item
+    {
         write_value(1, Type::Message(meta), &envelope["metadata"], &mut raw);
         for object in items {
             write_value(2, Type::Message(item), &object, &mut raw);

@@ -61,7 +61,7 @@ pub(crate) fn install(world: &World, at: Timestamp) {
     }
     for pod in world.shared("Pod", |pod| pod["spec"]["serviceAccountName"].is_string()) {
         let namespace = text(&pod, "/metadata/namespace");
-let account = account(&pod);
+        let account = account(&pod);
         if let Some(scc) = pod["metadata"]["annotations"][ANNOTATION]
             .as_str()
             .filter(|scc| *scc != FOR_EVERYONE)
@@ -166,7 +166,7 @@ fn role_name(scc: &str) -> String {
 /// Whether a binding gives the pod's ServiceAccount the ClusterRole of an SCC.
 fn is_granted(world: &World, pod: &Value, scc: &str) -> bool {
     let namespace = text(pod, "/metadata/namespace");
-let role = role_name(scc);
+    let role = role_name(scc);
     let is_account = |subject: &Value| {
         subject["name"] == account(pod) && ["", namespace].contains(&text(subject, "/namespace"))
     };

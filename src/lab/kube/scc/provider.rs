@@ -54,8 +54,8 @@ impl Provider<'_> {
 
     fn check_pod(&mut self) {
         let path = ".spec.securityContext";
-let context = &self.spec["securityContext"];
-let (first, last) = self.range;
+        let context = &self.spec["securityContext"];
+        let (first, last) = self.range;
         let supplemental =
             items(&context["supplementalGroups"]).map(|id| ("supplementalGroups", id, last));
         for (field, id, last) in
@@ -85,7 +85,7 @@ let (first, last) = self.range;
 
     fn check_container(&mut self, path: &str, container: &Value) {
         let context = &container["securityContext"];
-let of_pod = &self.spec["securityContext"];
+        let of_pod = &self.spec["securityContext"];
         let inherited = |field: &str| context.get(field).unwrap_or(&of_pod[field]);
         let (first, last) = self.range;
         match (

@@ -75,7 +75,7 @@ pub(super) fn create_volume(world: &World, claim: &Value, at: Timestamp) {
         return;
     };
     let log = Recorder { world, pod, at };
-let volume = volume_name(claim);
+    let volume = volume_name(claim);
     request_volume(&log, claim, Ok(&json!({"volume": {"volume_id": volume}})));
     let message = format!("{}: volume \"{volume}\" provisioned", operation(claim));
     log.klog(PROVISIONER, 'I', "controller.go:1449", &message);
@@ -87,7 +87,7 @@ pub(super) fn time_out(world: &World, claim: &Value, at: Timestamp) {
         return;
     };
     let log = Recorder { world, pod, at };
-let uid = text(claim, "/metadata/uid");
+    let uid = text(claim, "/metadata/uid");
     let retry = format!("Retrying syncing claim \"{uid}\"");
     let earlier = world
         .log(NAMESPACE, log.name(), PROVISIONER, false)
@@ -97,7 +97,10 @@ let uid = text(claim, "/metadata/uid");
         .filter(|line| line.contains(&retry))
         .collect();
     let pause = TIMEOUT + MAX_BACK_OFF.min(1 << failures.len().min(16));
-    let last = failures.last().map(|line| timed_line(line)).and_then(|(time, _)| time);
+    let last = failures
+        .last()
+        .map(|line| timed_line(line))
+        .and_then(|(time, _)| time);
     if last.is_some_and(|last| at.as_second() - last.as_second() < pause) {
         return;
     }

@@ -121,7 +121,7 @@ fn boot(world: &World, vmi: &Value, pod: &Value, at: Timestamp) {
         }
     });
     let node = &pod["spec"]["nodeName"];
-let address = &pod["status"]["podIP"];
+    let address = &pod["status"]["podIP"];
     let os = match &vm["spec"]["template"]["metadata"]["labels"]["vm.kubevirt.io/os"] {
         Value::Null => json!({}),
         name => json!({"prettyName": name}),

@@ -30,7 +30,9 @@ pub(crate) fn set_defaults(migration: &mut Value) {
 
 fn migrations_of(world: &World, vmi: &Value) -> Vec<Value> {
     let (namespace, name) = key(vmi);
-    world.matching_in(MIGRATION, namespace, |migration| migration["spec"]["vmiName"] == name)
+    world.matching_in(MIGRATION, namespace, |migration| {
+        migration["spec"]["vmiName"] == name
+    })
 }
 
 /// Returns the migration of a VMI that has not ended.
@@ -41,8 +43,11 @@ pub(crate) fn in_flight(world: &World, vmi: &Value) -> Option<Value> {
 
 pub(super) fn tick(world: &World, at: Timestamp) {
     evacuate(world, at);
-    let is_held = |migration: &Value| items(&migration["metadata"]["finalizers"]).contains(&json!(FINALIZER));
-    for migration in world.matching(MIGRATION, |migration| !has_ended(migration) || is_held(migration)) {
+    let is_held =
+        |migration: &Value| items(&migration["metadata"]["finalizers"]).contains(&json!(FINALIZER));
+    for migration in world.matching(MIGRATION, |migration| {
+        !has_ended(migration) || is_held(migration)
+    }) {
         if has_ended(&migration) {
             release(world, &migration, &[FINALIZER]);
         } else {
@@ -63,7 +68,7 @@ fn evacuate(world: &World, at: Timestamp) {
     for vmi in world.matching(VMI, is_due) {
         if in_flight(world, &vmi).is_none() {
             let (namespace, name) = key(&vmi);
-let node = &vmi["status"]["evacuationNodeName"];
+            let node = &vmi["status"]["evacuationNodeName"];
             let mut migration = json!({"kind": MIGRATION, "metadata": {"namespace": namespace, "generateName": "kubevirt-evacuation-", "annotations": {EVACUATION: node}}, "spec": {"vmiName": name}});
             set_defaults(&mut migration);
             put(world, migration, at);
@@ -87,7 +92,8 @@ fn step(world: &World, migration: &Value, at: Timestamp) {
         if has_ended(stored) && is_reported(migration, &vmi) {
             stored["status"]["migrationState"] = vmi["status"]["migrationState"].clone();
         } else if let Some(source) = launcher::guest_pod(&vmi, &pods) {
-            stored["status"]["migrationState"] = json!({"sourcePod": text(source, "/metadata/name")});
+            stored["status"]["migrationState"] =
+                json!({"sourcePod": text(source, "/metadata/name")});
         }
     });
 }
@@ -126,9 +132,12 @@ fn advance(world: &World, migration: &Value, vmi: &Value, at: Timestamp) -> Opti
             None
         }
         ("Scheduled", Some(pod)) => {
-            let source = launcher::guest_pod(vmi, &pods).map(|source| text(source, "/metadata/name"));
+            let source =
+                launcher::guest_pod(vmi, &pods).map(|source| text(source, "/metadata/name"));
             let state = json!({"migrationUid": migration["metadata"]["uid"], "mode": "PreCopy", "sourceNode": vmi["status"]["nodeName"], "sourcePod": source, "targetNode": pod["spec"]["nodeName"], "targetPod": text(pod, "/metadata/name")});
-            update(world, vmi, |stored| set_status(stored, "migrationState", state));
+            update(world, vmi, |stored| {
+                set_status(stored, "migrationState", state)
+            });
             Some("PreparingTarget")
         }
         ("PreparingTarget", _) => Some("TargetReady"),
@@ -142,9 +151,11 @@ fn advance(world: &World, migration: &Value, vmi: &Value, at: Timestamp) -> Opti
 
 /// Returns the seconds that an evacuation stays Pending. They double with each one that failed.
 fn back_off(world: &World, migration: &Value, vmi: &Value) -> i64 {
-    let is_evacuation = |migration: &Value| migration["metadata"]["annotations"][EVACUATION].is_string();
+    let is_evacuation =
+        |migration: &Value| migration["metadata"]["annotations"][EVACUATION].is_string();
     let all = migrations_of(world, vmi).into_iter();
-    let failed = all.filter(|migration| is_evacuation(migration) && migration["status"]["phase"] == "Failed");
+    let failed = all
+        .filter(|migration| is_evacuation(migration) && migration["status"]["phase"] == "Failed");
     match failed.count() {
         count if count > 0 && is_evacuation(migration) => 1 << count.min(8),
         _ => 0,
@@ -226,7 +237,7 @@ fn fail(
 /// Switches the guest to the target pod and completes the old pod.
 fn switch_over(world: &World, vmi: &Value, target: &Value, at: Timestamp) {
     let pods = launcher::pods_of(world, vmi);
-let node = &target["spec"]["nodeName"];
+    let node = &target["spec"]["nodeName"];
     update(world, vmi, |stored| {
         let status = &mut stored["status"];
         status["migrationState"]["completed"] = json!(true);

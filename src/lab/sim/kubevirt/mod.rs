@@ -65,7 +65,10 @@ pub(crate) fn holds(object: &Value, kind: &str) -> bool {
 /// Adds a condition, or replaces the one of its type.
 pub(crate) fn set_condition(object: &mut Value, condition: Value) {
     let mut all = items(&object["status"]["conditions"]).to_vec();
-    match all.iter().position(|listed| listed["type"] == condition["type"]) {
+    match all
+        .iter()
+        .position(|listed| listed["type"] == condition["type"])
+    {
         Some(index) => all[index] = condition,
         None => all.push(condition),
     }

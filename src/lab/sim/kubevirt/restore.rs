@@ -29,7 +29,8 @@ enum Delay {
 }
 
 pub(super) fn tick(world: &World, at: Timestamp) {
-    let is_open = |restore: &Value| restore["status"]["complete"] != true && !holds(restore, "Failure");
+    let is_open =
+        |restore: &Value| restore["status"]["complete"] != true && !holds(restore, "Failure");
     for restore in world.matching(RESTORE, is_open) {
         let result = run(world, &restore, at);
         let (progressing, ready) = match &result {
@@ -73,7 +74,7 @@ fn run(world: &World, restore: &Value, at: Timestamp) -> Result<(Value, Value), 
     let content = content(world, restore, target.as_ref())?;
     let mut spec = content["spec"]["source"]["virtualMachine"]["spec"].clone();
     let mut restores = Vec::new();
-let mut are_bound = true;
+    let mut are_bound = true;
     for backup in items(&content["spec"]["volumeBackups"]) {
         let disk = text(backup, "/volumeName");
         let uid = text(restore, "/metadata/uid");
@@ -145,7 +146,11 @@ fn content(world: &World, restore: &Value, target: Option<&Value>) -> Result<Val
     let problem = |state: &str| Delay::Error(format!("VMSnapshot {namespace}/{name} {state}"));
     let found = world.find(SNAPSHOT, namespace, name);
     let found = found.ok_or_else(|| problem("does not exist"))?;
-    let content = if found["status"]["readyToUse"] == true { snapshot::content_of(world, &found) } else { None };
+    let content = if found["status"]["readyToUse"] == true {
+        snapshot::content_of(world, &found)
+    } else {
+        None
+    };
     let content = content.ok_or_else(|| problem("not ready"))?;
     if target.is_some_and(|vm| vm["metadata"]["uid"] != found["status"]["sourceUID"]) {
         let reason =
@@ -171,7 +176,9 @@ fn new_pvc(backup: &Value, name: &str, owner: Option<&Value>) -> Value {
 
 fn template_names(spec: &Value) -> Vec<&str> {
     let templates = items(&spec["dataVolumeTemplates"]).iter();
-    templates.map(|template| text(template, "/metadata/name")).collect()
+    templates
+        .map(|template| text(template, "/metadata/name"))
+        .collect()
 }
 
 /// Points a disk at its restored PVC. A DataVolume from a template is renamed.

@@ -19,7 +19,9 @@ const FINALIZER: &str = "snapshot.kubevirt.io/vmsnapshot-protection";
 const DEADLINE_SECONDS: i64 = 300;
 
 pub(super) fn tick(world: &World, at: Timestamp) {
-    for snapshot in world.matching(SNAPSHOT, |snapshot| is_deleted(snapshot) || !has_ended(snapshot)) {
+    for snapshot in world.matching(SNAPSHOT, |snapshot| {
+        is_deleted(snapshot) || !has_ended(snapshot)
+    }) {
         let content = content_of(world, &snapshot);
         if is_deleted(&snapshot) {
             let is_retained = snapshot["spec"]["deletionPolicy"] == "Retain";
@@ -66,19 +68,20 @@ fn source_of(world: &World, namespace: &str, volume: &Value) -> Option<(Value, V
 /// Creates the content and its VolumeSnapshots. Without the VM, it waits for the deadline.
 fn begin(world: &World, snapshot: &Value, at: Timestamp) {
     let (namespace, name) = key(snapshot);
-let uid = text(snapshot, "/metadata/uid");
+    let uid = text(snapshot, "/metadata/uid");
     let Some(vm) = world.find(VM, namespace, text(snapshot, "/spec/source/name")) else {
         return;
     };
     let mut backups = Vec::new();
-let mut copies = Vec::new();
+    let mut copies = Vec::new();
     let (_, vm_name) = key(&vm);
     let mut included = Vec::new();
-let mut excluded = Vec::new();
+    let mut excluded = Vec::new();
     // the TPM and EFI state is in a PVC that only its label ties to the VM
     let state = world
         .matching(CLAIM, |pvc| {
-            text(pvc, "/metadata/namespace") == namespace && pvc["metadata"]["labels"][STATE] == vm_name
+            text(pvc, "/metadata/namespace") == namespace
+                && pvc["metadata"]["labels"][STATE] == vm_name
         })
         .pop();
     let state = state.map(|pvc| json!({"name": format!("{STATE}-{vm_name}"), "persistentVolumeClaim": {"claimName": text(&pvc, "/metadata/name")}}));

@@ -68,7 +68,7 @@ fn next_action<'a>(vm: &'a Value, vmi: Option<&Value>) -> Option<&'a str> {
 
 fn stop_if_due(world: &World, vm: &Value, vmi: &Value, at: Timestamp) {
     let strategy = run_strategy(vm);
-let action = next_action(vm, Some(vmi));
+    let action = next_action(vm, Some(vmi));
     let is_due = strategy == "Halted"
         || action == Some("Stop")
         || (has_ended(vmi) && matches!(strategy, "Always" | "RerunOnFailure"));
@@ -137,7 +137,7 @@ fn count_start_failure(vm: &mut Value, vmi: &Value, at: Timestamp) {
         return set_status(vm, "startFailure", Value::Null);
     }
     let before = &vm["status"]["startFailure"];
-let uid = &vmi["metadata"]["uid"];
+    let uid = &vmi["metadata"]["uid"];
     if !has_ended(vmi) || before["lastFailedVMIUID"] == *uid {
         return;
     }
@@ -150,8 +150,9 @@ let uid = &vmi["metadata"]["uid"];
 /// Returns the `printableStatus` of a VM whose VMI has not ended.
 fn status_of(vmi: &Value) -> &'static str {
     let migration = &vmi["status"]["migrationState"];
-    let has_reason =
-        |kind: &str, reason: &str| condition(vmi, kind).is_some_and(|found| found["reason"] == reason);
+    let has_reason = |kind: &str, reason: &str| {
+        condition(vmi, kind).is_some_and(|found| found["reason"] == reason)
+    };
     if is_deleted(vmi) {
         "Stopping"
     } else if migration["startTimestamp"].is_string() && migration["endTimestamp"].is_null() {

@@ -23,8 +23,8 @@ impl<'w> Flag<'w> {
     pub(crate) fn value(&self) -> Option<&'w str> {
         match self.text.split_once('=') {
             Some((_, value)) => Some(value),
-None if self.takes_value => self.next,
-None => None,
+            None if self.takes_value => self.next,
+            None => None,
         }
     }
 

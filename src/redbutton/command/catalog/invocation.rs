@@ -126,7 +126,11 @@ impl<'w> Call<'w> {
         if let Some(flag) = self.dry_run_flag() {
             return (Tier::Observe, flag.to_owned());
         }
-        let bare = if self.words.is_empty() { self.tool.bare } else { None };
+        let bare = if self.words.is_empty() {
+            self.tool.bare
+        } else {
+            None
+        };
         let is_read_only_form = self.is_read_only_form();
         let mut tier = match self.verb_tier {
             _ if is_read_only_form => Tier::Observe,
@@ -135,7 +139,7 @@ impl<'w> Call<'w> {
         };
         let mut matched = [self.name, &self.verb].join(" ").trim_end().to_owned();
         let mut has_read_only_flag = false;
-let mut changes = false;
+        let mut changes = false;
         for flag in &self.flags {
             match self.tool.flag(self.name, &self.verb, flag) {
                 Some(Tier::Observe) => has_read_only_flag = true,
@@ -206,7 +210,7 @@ fn split_arguments<'w>(
     arguments: &'w [Word],
 ) -> (Vec<&'w Word>, Vec<Flag<'w>>) {
     let mut positional = Vec::<&Word>::new();
-let mut flags = Vec::new();
+    let mut flags = Vec::new();
     let mut rest = arguments.iter();
     while let Some(word) = rest.next() {
         let text = word.text.as_str();

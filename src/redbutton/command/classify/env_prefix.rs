@@ -47,8 +47,8 @@ pub(super) fn check_array_index(classifier: &mut Classifier, name: &str, words: 
         "[", "[[", "test", "declare", "typeset", "local", "export", "read", "printf", "unset",
     ];
     let has_substitution = |text: &&str| text.contains("[$(") || text.contains("[`");
-    if EVALUATE.contains(&name) && let Some(text) = texts(words)
-        .find(has_substitution)
+    if EVALUATE.contains(&name)
+        && let Some(text) = texts(words).find(has_substitution)
     {
         let reason = "runs a command in an array index";
         classifier.report(part(text, Verdict::Ask, Tier::Disrupt, reason, name));

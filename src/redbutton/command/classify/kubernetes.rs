@@ -77,7 +77,9 @@ impl Hazard {
 /// Corrects the catalog's verdict on a call that is not a dry run.
 pub(super) fn adjust(call: &Call, found: Part) -> Part {
     let command = &found.command;
-    if let Some(hazard) = hazard(call) && !is_set(call, "--local") {
+    if let Some(hazard) = hazard(call)
+        && !is_set(call, "--local")
+    {
         return hazard.part(command);
     }
     match group(call) {
@@ -126,7 +128,9 @@ pub(super) fn applied_dry_run(line: &Line) -> Option<Part> {
         let Some(call) = client_call(&simple.words) else {
             continue;
         };
-        if let Some(hazard) = printed && writes_stdin(&call) {
+        if let Some(hazard) = printed
+            && writes_stdin(&call)
+        {
             return Some(Hazard::part(hazard, &joined(&simple.words)));
         }
         printed = hazard(&call).or(printed);

@@ -49,7 +49,9 @@ pub(super) fn classify_exec(classifier: &mut Classifier, name: &str, words: &[Wo
             _ => return false,
         }
     }
-    if verb == "ssh" && let Some(text) = flag_value(rest, &["-c", "--command"]) {
+    if verb == "ssh"
+        && let Some(text) = flag_value(rest, &["-c", "--command"])
+    {
         classifier.classify_text(text);
         return true;
     }

@@ -65,7 +65,7 @@ impl Lexer {
             self.pos += 1;
         }
         let mut end = String::new();
-let mut literal = false;
+        let mut literal = false;
         while let Some(c) = self.peek(0) {
             match c {
                 '\'' | '"' | '\\' => literal = true,

@@ -179,8 +179,10 @@ fn at_home(word: &Word) -> Word {
 
 /// Expands the `~` at the start of a word without quotes.
 pub(super) fn with_home(word: &Word) -> Option<String> {
-    if word.quoted { return None; }
-let rest = word.text.strip_prefix('~')?;
+    if word.quoted {
+        return None;
+    }
+    let rest = word.text.strip_prefix('~')?;
     let home = env::var("HOME").ok()?;
     (rest.is_empty() || rest.starts_with('/')).then(|| home + rest)
 }

@@ -145,7 +145,8 @@ impl Statement {
 
     fn keeps_files(&self, part: Option<&Part>) -> bool {
         let mut redirects = self.simple.redirects.iter();
-        let writes = redirects.any(|redirect| redirect.writes && redirect.target.text != "/dev/null");
+        let writes =
+            redirects.any(|redirect| redirect.writes && redirect.target.text != "/dev/null");
         let is_plain = self.verb().is_some_and(|verb| CLUSTER_ONLY.contains(&verb));
         !writes && (is_plain || self.name() == "set" || self.only_reads(part))
     }
@@ -239,7 +240,10 @@ pub(super) fn state_before(
         match (statement.name(), statement.words.as_slice()) {
             ("cd", [_, to]) if !repeats && !to.dynamic && directories.len() < MAX_DIRECTORIES => {
                 let to = flags::with_home(to).unwrap_or_else(|| to.text.clone());
-                let entered: Vec<PathBuf> = directories.iter().map(|directory| directory.join(&to)).collect();
+                let entered: Vec<PathBuf> = directories
+                    .iter()
+                    .map(|directory| directory.join(&to))
+                    .collect();
                 directories.extend(entered);
                 if to.starts_with(['-', '~']) {
                     directories.clear();
@@ -258,7 +262,11 @@ pub(super) fn stdin(statements: &[Statement], index: usize) -> Stdin {
     let simple = &statements[index].simple;
     let redirects = simple.redirects.iter().filter(|redirect| !redirect.writes);
     let redirected: Vec<Word> = redirects.map(|redirect| redirect.target.clone()).collect();
-    let previous = if simple.piped { index.checked_sub(1) } else { None };
+    let previous = if simple.piped {
+        index.checked_sub(1)
+    } else {
+        None
+    };
     match (&simple.input, previous) {
         (_, Some(_)) if statements[index].pipes_group => None,
         (Some(text), _) if redirected.is_empty() => Some(Stdin::Text(text.clone())),
@@ -281,7 +289,7 @@ fn path(word: &Word) -> Option<String> {
 
 fn output(statement: &Statement) -> Option<Stdin> {
     let name = statement.name();
-let arguments = statement.words.get(1..)?;
+    let arguments = statement.words.get(1..)?;
     match (name, arguments) {
         ("cat", _) => return files(arguments),
         ("kubectl", [verb, directory]) | ("kustomize", [verb, directory])

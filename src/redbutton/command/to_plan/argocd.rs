@@ -144,7 +144,8 @@ pub(super) fn plan_of(
         let no_match = || Refusal::Unseen("such application".into());
         return Some(Err(unknown.pop().unwrap_or_else(no_match)));
     }
-    if let Operation::App(AppOperation::Rollback(PREVIOUS_DEPLOYMENT)) = operation && let [app] = apps.as_slice()
+    if let Operation::App(AppOperation::Rollback(PREVIOUS_DEPLOYMENT)) = operation
+        && let [app] = apps.as_slice()
     {
         operation = Operation::App(AppOperation::Rollback(app.history.iter().rev().nth(1)?.id));
     }
@@ -217,7 +218,7 @@ fn parse(line: &[String]) -> Option<AppCommand<'_>> {
     };
     let mut options = SyncOptions::APPLY;
     let mut policy = None;
-let mut orphans = false;
+    let mut orphans = false;
     let mut command = AppCommand::default();
     let mut rest = rest.iter().copied();
     while let Some(word) = rest.next() {
@@ -283,8 +284,8 @@ fn resolve_resources(app: &App, typed: &[&str]) -> Option<Vec<AppResource>> {
     let find = |typed: &&str| {
         let mut parts = typed.splitn(3, ':');
         let group = parts.next()?;
-let kind = parts.next()?;
-let qualified_name = parts.next()?;
+        let kind = parts.next()?;
+        let qualified_name = parts.next()?;
         let (namespace, name) = qualified_name
             .split_once('/')
             .unwrap_or(("", qualified_name));

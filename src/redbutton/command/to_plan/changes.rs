@@ -125,12 +125,14 @@ pub(super) fn of(command: &Command, call: &Call, inventory: &Inventory) -> Optio
             .last()
             .is_none_or(|name| name == "strategic"),
     };
-    if let Some(fields) = &fields && let [_, words @ ..] = call.words.as_slice()
+    if let Some(fields) = &fields
+        && let [_, words @ ..] = call.words.as_slice()
         && let Some(kind) = words.first()
     {
-        if kind.contains(['$', '`']) { return None; }
-let objects = scope
-            .objects(words, inventory)?;
+        if kind.contains(['$', '`']) {
+            return None;
+        }
+        let objects = scope.objects(words, inventory)?;
         return Some(
             objects
                 .into_iter()
@@ -306,7 +308,7 @@ impl ObjectEdit {
 
     fn is_new(&self, inventory: &Inventory) -> bool {
         let object = &self.object;
-let mut apps = inventory.apps.iter();
+        let mut apps = inventory.apps.iter();
         // Argo CD's API may list an Application under another key
         let is_app = &*object.kind == Kind::App.as_str()
             && apps.any(|app| app.meta.key.name == object.key.name);
@@ -338,7 +340,7 @@ let mut apps = inventory.apps.iter();
         is_current: bool,
     ) -> Vec<(Extent, Vec<String>)> {
         let object = &self.object;
-let fields = &self.fields;
+        let fields = &self.fields;
         let scaled = self.scaled_set(inventory, is_current);
         let destroyed = self.operator_extents(inventory).into_iter();
         let destroyed = destroyed.map(|extent| (extent, Vec::new()));
@@ -346,7 +348,11 @@ let fields = &self.fields;
             return destroyed.chain(scaled).collect();
         }
         let dependents = || Extent::Dependents(object.clone());
-        let found = if is_current { inventory.object(object) } else { None };
+        let found = if is_current {
+            inventory.object(object)
+        } else {
+            None
+        };
         let of_kind = match (Kind::parse(&object.kind), found) {
             (Some(Kind::App), _) => {
                 let may_start_sync = fields.may_set("automated") || fields.may_set("operation");
@@ -424,7 +430,7 @@ let fields = &self.fields;
             _ => return None,
         };
         let target = &spec["scaleTargetRef"];
-let namespace = &self.object.key.namespace;
+        let namespace = &self.object.key.namespace;
         let name = text(&target["name"]);
         let set = inventory
             .workloads(WorkloadKind::StatefulSet)
@@ -441,7 +447,7 @@ let namespace = &self.object.key.namespace;
     /// What it may lead to beyond its extents.
     pub(super) fn unknown(&self, inventory: &Inventory) -> Option<Unknown> {
         let object = &self.object;
-let name = self.object.short();
+        let name = self.object.short();
         let is_argocd = matches!(&*object.kind, "Application" | APP_SET);
         let steers_argocd =
             matches!(self.fields, Fields::Patch(_)) && self.fields.may_set(ARGOCD_KEYS);

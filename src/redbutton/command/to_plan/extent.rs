@@ -86,7 +86,7 @@ pub(in crate::redbutton::command) fn reached_by(
     context: Context<'_>,
 ) -> Reached {
     let mut line = Reached::default();
-let nothing = Inventory::new();
+    let nothing = Inventory::new();
     for command in commands(judgement, context) {
         if command.is_script {
             let reason = format!("what `{}` does is not read", command.tool);

@@ -112,8 +112,8 @@ fn missing_drain_flags(
 ) -> Option<String> {
     let deletes_empty_dirs = typed.has(DELETE_EMPTYDIR_DATA) || typed.has("--delete-local-data");
     let mut daemon_set_pods = 0;
-let mut empty_dir_pods = 0;
-let mut unmanaged_pods = 0;
+    let mut empty_dir_pods = 0;
+    let mut unmanaged_pods = 0;
     let pods = inventory.pods_on(&node.key.name);
     for pod in pods.filter(|pod| !pod.is_finished()) {
         let owner = pod.meta.controller();

@@ -81,7 +81,11 @@ pub(super) fn of(
         // its scope is all that is known
         _ => {}
     }
-    let typed = if is_known { KubectlCommand::parse(&command.words()) } else { None };
+    let typed = if is_known {
+        KubectlCommand::parse(&command.words())
+    } else {
+        None
+    };
     let operation = typed.as_ref().and_then(|typed| typed.resolve(inventory));
     let is_selection_stale = earlier.relabels && has_flag(call, &["--selector"]);
     if let ["scale" | "autoscale", arguments @ ..] = call.words.as_slice()
@@ -130,7 +134,11 @@ fn of_deletion(
     let value = |flag| call.values(flag, flag).last();
     let arguments = call.words.get(1..).unwrap_or_default();
     // a selector that cannot be evaluated may match any object
-    let selector = if !earlier.relabels && arguments.len() == 1 { value("--selector").and_then(Selector::parse) } else { None };
+    let selector = if !earlier.relabels && arguments.len() == 1 {
+        value("--selector").and_then(Selector::parse)
+    } else {
+        None
+    };
     let fields = value("--field-selector");
     let name = fields.and_then(|fields| fields.strip_prefix("metadata.name="));
     let name = name
@@ -153,7 +161,9 @@ fn of_deletion(
     let Some(mut objects) = objects else {
         return own.add(any_object());
     };
-    if command.is_literal && let Some(name) = name {
+    if command.is_literal
+        && let Some(name) = name
+    {
         objects.retain(|object| [name, EVERY_NAME].contains(&&*object.key.name));
     }
     if earlier.widens_deletions {
@@ -183,7 +193,7 @@ fn of_any_name(arguments: &[&str]) -> Option<Vec<ObjectRef>> {
 fn of_changed_objects(own: &mut Reached, objects: &[ObjectRef]) {
     for object in objects {
         let namespace = &*object.key.namespace;
-let name = object.key.name.to_string();
+        let name = object.key.name.to_string();
         match Kind::parse(&object.kind) {
             _ if is_stateless(&object.kind) => {}
             Some(Kind::Claim | Kind::Namespace) => {}

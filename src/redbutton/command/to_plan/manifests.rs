@@ -33,7 +33,7 @@ impl Manifest {
     /// The object that it describes.
     pub(super) fn object(&self, scope: &Scope<'_>, inventory: &Inventory) -> Option<ObjectRef> {
         let meta = &self.value["metadata"];
-let group = self.value["apiVersion"].as_str()?;
+        let group = self.value["apiVersion"].as_str()?;
         let kind = inventory.kind_in_group(&self.value["kind"].as_str()?.into(), group_of(group));
         let namespace = meta["namespace"].as_str().filter(|name| !name.is_empty());
         let scope = Scope {
@@ -128,7 +128,9 @@ impl<'a> Reader<'a> {
         let is_local = !path.contains("://")
             && !path.contains(['*', '?', '[', '{', '$', '`'])
             && !path.starts_with('~')
-            && !["/dev/fd/", "/proc/"].iter().any(|prefix| path.starts_with(prefix));
+            && !["/dev/fd/", "/proc/"]
+                .iter()
+                .any(|prefix| path.starts_with(prefix));
         let directories = self.command.directories.iter();
         let mut paths: Vec<_> = directories.map(|directory| directory.join(path)).collect();
         paths.dedup();

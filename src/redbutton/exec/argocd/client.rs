@@ -58,7 +58,8 @@ impl AppClient for ApiApp<'_> {
 
     async fn commit(&self, revision: &str) -> Option<Response> {
         // the version of a chart is no commit
-        let id = Some(revision).filter(|revision| revision.bytes().all(|byte| byte.is_ascii_hexdigit()))?;
+        let id = Some(revision)
+            .filter(|revision| revision.bytes().all(|byte| byte.is_ascii_hexdigit()))?;
         Some(
             self.sender
                 .send(&self.place.subresource(&format!("/revisions/{id}/metadata")))
@@ -119,7 +120,7 @@ impl ApiApp<'_> {
             ));
         }
         let name = text(&user["username"]);
-let action = permission(&operation.request());
+        let action = permission(&operation.request());
         let subject = format!("{}/{}", self.place.project, snapshot.named);
         if self.is_denied(action, &subject).await? {
             return Err(DryRun::Refused(format!(

@@ -70,7 +70,9 @@ async fn title(client: &impl AppClient, revisions: &Revisions) -> String {
     let short = revisions.short();
     if let Revisions::Single(revision) = revisions
         && let Some(Response::Ok(commit)) = client.commit(revision).await
-        && let Some(subject) = commit["message"].as_str().and_then(|message| message.lines().next())
+        && let Some(subject) = commit["message"]
+            .as_str()
+            .and_then(|message| message.lines().next())
     {
         return format!("{short} \"{}\"", redacted(subject));
     }

@@ -37,7 +37,7 @@ impl Rendered {
     fn names(&self) -> BTreeSet<String> {
         let name = |object: Value| {
             let kind = text(&object["kind"]);
-let name = text(&object["metadata"]["name"]);
+            let name = text(&object["metadata"]["name"]);
             format!("{kind} {name}")
         };
         self.objects().map(name).collect()
@@ -84,7 +84,11 @@ fn effects(object: &Value, forced: bool) -> impl Iterator<Item = HazardKind> + u
     let scales = object["kind"] == "StatefulSet"
         && spec["persistentVolumeClaimRetentionPolicy"]["whenScaled"] == "Delete";
     let start = number(&spec["ordinals"]["start"]).unwrap_or(0);
-    let replicas = if scales { number(&spec["replicas"]) } else { None };
+    let replicas = if scales {
+        number(&spec["replicas"])
+    } else {
+        None
+    };
     [
         force.then_some(HazardKind::Force),
         replace.then_some(HazardKind::Replace),

@@ -83,7 +83,7 @@ impl ArgoWriter {
         on_progress: ProgressFn<'_>,
     ) -> WaitResult {
         let target = &plan.targets[nth];
-let client = self.client(plan, nth);
+        let client = self.client(plan, nth);
         let mut sent = self.send(operation, plan, nth, CheckStage::Sending).await;
         // A server can be configured to accept a revision only with the override permission. In
         // that case nothing has started, and the dialog has announced this second request.

@@ -85,7 +85,7 @@ pub(in crate::redbutton::exec) async fn watch_operation(
             let deployed = app.operation.as_ref().map_or("", |op| &op.revision);
             let deployed = short_revision(deployed);
             let sync = app.sync.as_str();
-let health = app.true_health().as_str();
+            let health = app.true_health().as_str();
             WaitResult::Reached(format!(
                 "the rollback succeeded{counts}. Now {name} is at {deployed}, {sync} and {health}"
             ))

@@ -113,7 +113,7 @@ pub(in crate::redbutton::exec) async fn preflight(
         .collect()
         .await;
     let mut result = Ok(());
-let mut impacts = Vec::new();
+    let mut impacts = Vec::new();
     for (nth, check) in checked.into_iter().enumerate() {
         let mut facts = Vec::new();
         match check {
@@ -184,7 +184,7 @@ async fn check<C: AppClient>(
     stage: CheckStage,
 ) -> Result<Verified, Objection> {
     let target = &plan.targets[nth];
-let shown = &plan.apps.shown[nth];
+    let shown = &plan.apps.shown[nth];
     let preview = preview(plan, nth);
     let mut object = client.read_app().await.into_result()?;
     target.check_identity(&object)?;
@@ -215,7 +215,11 @@ let shown = &plan.apps.shown[nth];
         });
     }
     let app = application(&object, C::VIA);
-    let compared = if app.sync == SyncStatus::Unknown { None } else { Revisions::compared(&object) };
+    let compared = if app.sync == SyncStatus::Unknown {
+        None
+    } else {
+        Revisions::compared(&object)
+    };
     let syncs_compared = plan.operation.sync_options().is_some() && !preview.typed.other_manifests;
     let mut is_head = was_refreshed;
     if syncs_compared {
@@ -241,7 +245,11 @@ let shown = &plan.apps.shown[nth];
     match unchanged {
         Ok(()) => Ok(Verified {
             object,
-            pin: if syncs_compared && is_pinned { compared } else { None },
+            pin: if syncs_compared && is_pinned {
+                compared
+            } else {
+                None
+            },
             was_refreshed,
             is_head,
         }),

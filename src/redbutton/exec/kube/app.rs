@@ -104,11 +104,12 @@ impl Session<'_> {
         operation.check_response(&app.send(&call).await?)?;
 
         let target = app.target();
-let via = AppVia::Kubernetes;
+        let via = AppVia::Kubernetes;
         let client = self.writer.app_client(target);
         match operation.completion() {
             AppCompletion::Accepted(setting) => {
-                let followed = setting.map_or_else(|| app.follow(), |setting| app.follow_setting(setting));
+                let followed =
+                    setting.map_or_else(|| app.follow(), |setting| app.follow_setting(setting));
                 let done = operation.describe_accepted(target, followed.read_back().await?);
                 followed.after_self_heal(done).await
             }

@@ -107,7 +107,7 @@ impl KubeWriter {
             is_strict,
         } = change;
         let is_secret = kind.plural_group() == "secrets";
-let own_namespace = url_encode(namespace(after));
+        let own_namespace = url_encode(namespace(after));
         let query = format!(
             "?fieldManager=argocd-controller&fieldValidation={}",
             if *is_strict { "Strict" } else { "Ignore" }
@@ -186,10 +186,7 @@ let own_namespace = url_encode(namespace(after));
     pub(crate) async fn serves(&self, kind: &ApiKind) -> Option<bool> {
         let path = kind.path("");
         let (api_path, _) = path.rsplit_once('/')?;
-        match self
-            .send(&get(api_path.into()), false)
-            .await
-        {
+        match self.send(&get(api_path.into()), false).await {
             Response::Ok(list) => Some(
                 items(&list["resources"])
                     .iter()

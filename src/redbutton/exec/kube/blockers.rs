@@ -29,8 +29,10 @@ pub(super) async fn blocker(writer: &KubeWriter, target: &Target, found: &Value)
     if *target.object.kind == *Kind::Volume.as_str() && finalizers.contains(&PV_PROTECTION) {
         let claim = &found["spec"]["claimRef"];
         let bound = found["status"]["phase"] == "Bound";
-        if !bound { return None; }
-let name = claim["name"].as_str()?;
+        if !bound {
+            return None;
+        }
+        let name = claim["name"].as_str()?;
         let namespace = claim["namespace"].as_str().unwrap_or_default();
         return Some(format!("PVC {namespace}/{name} (pv-protection)"));
     }

@@ -230,8 +230,8 @@ async fn waiting_reason(writer: &KubeWriter, guest: Option<&VmGuest>, found: &Va
     }
     match guest {
         Some(guest) => {
-        let (state, _) = guest.evacuation_state(writer).await;
-        state
+            let (state, _) = guest.evacuation_state(writer).await;
+            state
         }
         None => String::new(),
     }
@@ -341,8 +341,8 @@ mod tests {
     fn progress_lists_remaining_pods_with_their_reasons() {
         let pod_target = |name: &str| Target::new(ObjectRef::new("Pod", "vms", name), name, "1");
         let a = pod_target("a");
-let b = pod_target("b");
-let c = pod_target("c");
+        let b = pod_target("b");
+        let c = pod_target("c");
         let reason = "1 node(s) were unschedulable, 2 Insufficient cpu".to_owned();
         let stages = [
             (&a, EvictionState::Done),

@@ -93,7 +93,7 @@ pub(in crate::redbutton) struct Followed<'a> {
 impl Followed<'_> {
     pub(in crate::redbutton) async fn read(&self) -> Sighting {
         let writer = self.session.writer;
-let target = self.target;
+        let target = self.target;
         let name = target.object.short();
         match writer.read_at(&target.object, self.path.clone()).await {
             Response::Ok(json) if json["metadata"]["uid"] != target.uid => Sighting::Gone(format!(
@@ -171,7 +171,7 @@ let target = self.target;
     /// Waits until it is deleted.
     pub(in crate::redbutton) async fn until_gone(&self) -> Result<String, WaitResult> {
         let writer = self.session.writer;
-let target = self.target;
+        let target = self.target;
         let wait = self.wait(DELETION_TIMEOUT);
         let read = || async {
             let live = match self.read().await {

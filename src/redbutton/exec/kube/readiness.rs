@@ -51,7 +51,9 @@ pub(in crate::redbutton) fn rolled_out(object: &Value) -> Result<bool, WorkloadF
         .into_iter()
         .flatten()
         .find(|condition| condition["reason"] == "ProgressDeadlineExceeded");
-    if let Some(condition) = deadline_exceeded && is_observed(object) {
+    if let Some(condition) = deadline_exceeded
+        && is_observed(object)
+    {
         let message = condition["message"].as_str().unwrap_or_default();
         return Err(WorkloadFailure::ProgressDeadline(message.to_owned()));
     }

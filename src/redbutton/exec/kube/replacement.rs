@@ -46,7 +46,7 @@ pub(in crate::redbutton) async fn wait_for_replacement(
         let wanted = count("/spec/replicas").or_else(|| count("/status/desiredNumberScheduled"));
         let ready = count("/status/readyReplicas").or_else(|| count("/status/numberReady"));
         let wanted = wanted.unwrap_or(0);
-let ready = ready.unwrap_or(0);
+        let ready = ready.unwrap_or(0);
         if wanted == 0 {
             return Progress::Done(String::new());
         }

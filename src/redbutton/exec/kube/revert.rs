@@ -78,7 +78,7 @@ impl AppliedChange {
             return Ok(done);
         };
         let writer = session.writer;
-let name = &app.key.name;
+        let name = &app.key.name;
         let revert = || async {
             let object = writer.read(&self.object).await.into_result().ok();
             match object.and_then(|object| self.reverted(&object)) {

@@ -33,7 +33,7 @@ impl Session<'_> {
         workload: &Value,
     ) -> Result<RestoredFields, DryRun> {
         let source = &rollback.source;
-let number = rollback.undo.number;
+        let number = rollback.undo.number;
         let refused = |reason: &str| DryRun::Refused(format!("revision {number}: {reason}"));
         let revision = self.writer.read(&source.object).await.into_result()?;
         if let Err(DryRun::Refused(reason)) = source.check_identity(&revision) {

@@ -298,7 +298,11 @@ impl<'a> Session<'a> {
     /// Waits until the guard no longer refuses the dry run of a request, and returns whether it came to that.
     async fn guard_yields(&self, call: &KubeCall) -> bool {
         let read = || async {
-            if awaits_keeping(&self.writer.send(call, true).await) {Progress::Running("waits for the guard".into())} else {Progress::Done(String::new())}
+            if awaits_keeping(&self.writer.send(call, true).await) {
+                Progress::Running("waits for the guard".into())
+            } else {
+                Progress::Done(String::new())
+            }
         };
         self.writer.wait(GUARD_TIMEOUT).until(read).await.is_ok()
     }

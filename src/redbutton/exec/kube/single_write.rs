@@ -92,7 +92,7 @@ impl KubeWriter {
         session: &Session<'_>,
     ) -> Result<KubeCall, DryRun> {
         let target = &write.target;
-let path = write.path.clone();
+        let path = write.path.clone();
         let found = if write.creates() {
             let found = self.read(&target.object).await.into_result()?;
             target.check_identity(&found)?;
@@ -141,7 +141,7 @@ let path = write.path.clone();
         let rollback = write.rollback();
         let self_heal_app = rollback.and_then(Rollback::self_heal_app);
         let started = Instant::now();
-let is_reverted = AtomicBool::new(false);
+        let is_reverted = AtomicBool::new(false);
         let read = || async {
             let found = session.get(&path).await?;
             let is_same = |object: &Value| object["metadata"]["uid"] == written["metadata"]["uid"];

@@ -47,7 +47,9 @@ impl PveWriter {
             .iter()
             .find(|row| row["snaptime"].as_i64() == Some(second) && row["name"].as_str() == name)
             .ok_or(CheckError::SnapshotMissing)?;
-        if let GuestOperation::Rollback(_) = operation && let Some(state) = row["snapstate"].as_str() {
+        if let GuestOperation::Rollback(_) = operation
+            && let Some(state) = row["snapstate"].as_str()
+        {
             return Err(CheckError::SnapshotUnfinished(state.to_owned()));
         }
         Ok(LiveSnapshot {

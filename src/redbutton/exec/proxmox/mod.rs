@@ -107,7 +107,9 @@ impl PveWriter {
         if let Some(err) = self.state_mismatch(target).await {
             return WaitResult::not_sent(err);
         }
-        if let Some(shown) = plan.guest_terms(target).and_then(|terms| terms.digest.as_ref())
+        if let Some(shown) = plan
+            .guest_terms(target)
+            .and_then(|terms| terms.digest.as_ref())
             && let Some(err) = self.config_mismatch(target, shown).await
         {
             return WaitResult::not_sent(err);
@@ -140,7 +142,11 @@ impl PveWriter {
             TaskEnd::Failed(err) => WaitResult::Failed(err),
             TaskEnd::Unknown(err) => {
                 let message = format!("{err} (task {upid}). Now {}", self.describe(target).await);
-                if self.stop.is_requested() {WaitResult::Stopped(message)} else {WaitResult::Unknown(message)}
+                if self.stop.is_requested() {
+                    WaitResult::Stopped(message)
+                } else {
+                    WaitResult::Unknown(message)
+                }
             }
         }
     }

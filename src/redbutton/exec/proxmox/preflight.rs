@@ -92,7 +92,11 @@ impl PveWriter {
         let entries = entries.filter_map(|(key, value)| Some((key.as_str(), value.as_str()?)));
         let volumes = GuestVolume::all_in(entries);
         // a response without any volume clears none
-        if volumes.is_empty() {SnapshotVolumes::Unreadable} else {SnapshotVolumes::Known(volumes)}
+        if volumes.is_empty() {
+            SnapshotVolumes::Unreadable
+        } else {
+            SnapshotVolumes::Known(volumes)
+        }
     }
 
     async fn archive(&self, node: &str, volume: &str) -> Archive {
@@ -108,7 +112,7 @@ impl PveWriter {
             return;
         };
         let guest = &target.title;
-let kind = task.kind;
+        let kind = task.kind;
         let blocked = format!(
             "a running {kind} holds the lock of {guest}: this fails unless that ends first"
         );
@@ -122,7 +126,11 @@ let kind = task.kind;
                 Some(format!("{blocked}, or you add --overrule-shutdown 1"))
             } else {
                 plan.overrule_shutdown(target);
-                if plan.runs_as_typed {None} else {self.cannot_abort(&task, target).await}
+                if plan.runs_as_typed {
+                    None
+                } else {
+                    self.cannot_abort(&task, target).await
+                }
             };
         if let Some(text) = warning {
             plan.impact.retain(|line| line.text != overruling(target));

@@ -49,7 +49,7 @@ impl PveWriter {
                 continue;
             };
             let storage = task.storage.clone();
-let guest = step.target.title.clone();
+            let guest = step.target.title.clone();
             let at_limit = |kept: usize| {
                 let kept = counted(kept, "backup");
                 format!("{guest} has reached the retention of {storage}, which keeps {kept}")
@@ -98,9 +98,12 @@ let guest = step.target.title.clone();
     async fn room(&self, target: &Target, storage: &str) -> Option<Room> {
         // `/storage/NAME` would need Datastore.Allocate
         let all = self.client.get("/storage").await.ok()?;
-        let config = all.as_array()?.iter().find(|entry| entry["storage"] == storage)?;
+        let config = all
+            .as_array()?
+            .iter()
+            .find(|entry| entry["storage"] == storage)?;
         let node = node_of(target);
-let id = &*target.object.key.name;
+        let id = &*target.object.key.name;
         let kept = match kept_by(config) {
             Some(kept) => kept,
             None => {
@@ -116,7 +119,9 @@ let id = &*target.object.key.name;
         let rows = self.client.get(&path).await.ok()?;
         let is_of_guest = |row: &&Value| {
             let kind = &*target.object.kind;
-            row["subtype"].as_str().is_none_or(|subtype| subtype == kind)
+            row["subtype"]
+                .as_str()
+                .is_none_or(|subtype| subtype == kind)
                 && number(&row["vmid"]) == id.parse().ok()
         };
         let backups = rows.as_array()?.iter().filter(is_of_guest);
@@ -173,7 +178,9 @@ fn kept_by(config: &Value) -> Option<usize> {
         // the option that it replaced, which version 8 still reads
         return usize::try_from(number(&config["maxfiles"])?).ok();
     };
-    let options = options.split(',').filter_map(|option| option.split_once('='));
+    let options = options
+        .split(',')
+        .filter_map(|option| option.split_once('='));
     // `keep-all=1` allows no other option
     let counts = options.filter(|(name, _)| *name != "keep-all");
     let counts = counts.filter_map(|(_, count)| count.parse::<usize>().ok());

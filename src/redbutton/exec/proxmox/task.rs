@@ -234,7 +234,7 @@ fn error(upid: Upid<'_>, exit: &str, log: &[String]) -> String {
     };
     task.error = task.error_in_log(&lines);
     let reason = task.failure_reason();
-let id = upid.guest_id();
+    let id = upid.guest_id();
     match upid.kind() {
         // the output of its hooks is logged only then
         "vzstart" if !task.names_its_cause() => {

@@ -55,8 +55,8 @@ fn ways(inputs: &Inputs<'_>, object: &ObjectRef) -> Ways {
         ways.reverse();
     }
     // KubeVirt chooses the snapshot class, so the copy is not known to outlive a deletion
-    if inputs.missing_backups.is_none() && let Some(found) =
-        vm_of(inputs.inventory, &object.key)
+    if inputs.missing_backups.is_none()
+        && let Some(found) = vm_of(inputs.inventory, &object.key)
     {
         let steps = vm::snapshot::ways(inputs, &found.reference())
             .into_iter()
@@ -155,8 +155,8 @@ pub(in crate::redbutton::operation) fn snapshot_progress(snapshot: &Value) -> Pr
 fn velero(inputs: &Inputs<'_>, pvc: &Claim) -> Result<Step, NoWay> {
     let backup = file_backup(inputs.inventory, pvc, is_namespace_deleted(inputs, pvc))?;
     let key = &pvc.meta.key;
-let pod = &backup.pod;
-let location = &backup.location.meta;
+    let pod = &backup.pod;
+    let location = &backup.location.meta;
     // The PVCs of one namespace share the request for all of it.
     let (stem, holds) = match &backup.whole_namespace {
         Some(reason) => (

@@ -113,7 +113,7 @@ fn step(inputs: &Inputs<'_>, object: &ObjectRef) -> Result<Step, String> {
 
 fn impact(inputs: &Inputs<'_>, pv: &Volume) -> (Vec<ImpactLine>, DataAtRisk) {
     let name = pv.meta.name();
-let size = pv.capacity.bytes();
+    let size = pv.capacity.bytes();
     let pvc = pv.claim.as_ref();
     let pvc = pvc.map_or_else(|| format!("PV {name}"), |(key, _)| format!("PVC {key}"));
     let history = describe_release(pv, Some(inputs.now));
@@ -130,7 +130,11 @@ let size = pv.capacity.bytes();
             backup => (false, format!("no proven backup: {}", backup.reason)),
         },
     };
-    let (level, at_risk) = if is_safe {(ImpactLevel::Plain, DataAtRisk::Nothing)} else {(ImpactLevel::Loss, DataAtRisk::Lost)};
+    let (level, at_risk) = if is_safe {
+        (ImpactLevel::Plain, DataAtRisk::Nothing)
+    } else {
+        (ImpactLevel::Loss, DataAtRisk::Lost)
+    };
     lines.push(ImpactLine::new(level, format!("{pvc}: {verdict}")));
     // the PV controller leaves every CSI volume to its driver
     let is_csi = matches!(pv.backend, Backend::Csi { .. });
@@ -219,7 +223,11 @@ impl Free {
             Progress::Failed("was not deleted: its reclaim policy was changed back".into())
         } else if status["phase"] == "Failed" {
             let state = not_deleted(status["message"].as_str().unwrap_or("it gives no reason"));
-            if self.had_failed {Progress::Retrying(state)} else {Progress::Failed(state)}
+            if self.had_failed {
+                Progress::Retrying(state)
+            } else {
+                Progress::Failed(state)
+            }
         } else if let Some(message) = self.provisioner_error(session).await {
             Progress::Retrying(not_deleted(&message))
         } else {

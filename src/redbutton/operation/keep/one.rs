@@ -76,7 +76,9 @@ fn step(inputs: &Inputs<'_>, object: &ObjectRef) -> Result<Step, String> {
         let text = "the deletion goes on, and cannot be cancelled: bring the PVC back next";
         impact.push(ImpactLine::new(Plain, text));
     }
-    if pv.meta.deleting.is_none() && let Some(app) = managing_app(&pv.meta) {
+    if pv.meta.deleting.is_none()
+        && let Some(app) = managing_app(&pv.meta)
+    {
         let text = format!(
             "Argo CD app {app} manages PV {}, and may set its policy back: set Retain in Git too",
             pv.meta.name()

@@ -90,7 +90,7 @@ pub(super) fn impact_on_present(inventory: &Inventory) -> Vec<ImpactLine> {
         let sizes = bound.to_keep.iter().map(|(pv, _)| pv.capacity);
         let size = sizes.fold(Quantity::default(), |sum, size| sum + size);
         let count = counted(names.len(), "PVC");
-let names = join_truncated(&names, MAX_NAMES);
+        let names = join_truncated(&names, MAX_NAMES);
         let text = format!(
             "the data of {count} ({}) will outlive their deletion: {names}",
             size.bytes()

@@ -68,8 +68,8 @@ fn step(inputs: &Inputs<'_>) -> Result<Step, String> {
     }
     let has_guard = Guard::of(inventory).exists();
     let mut volumes = Vec::new();
-let mut pvcs = Vec::new();
-let mut staying = Vec::new();
+    let mut pvcs = Vec::new();
+    let mut staying = Vec::new();
     for pv in inventory.volumes.iter() {
         let Some(policy) = earlier_policy(pv) else {
             continue;
@@ -132,7 +132,11 @@ let mut staying = Vec::new();
         target,
         command: "redbutton volumes unkeep".into(),
         impact,
-        at_risk: if pvcs.is_empty() {DataAtRisk::Nothing} else {DataAtRisk::Lost},
+        at_risk: if pvcs.is_empty() {
+            DataAtRisk::Nothing
+        } else {
+            DataAtRisk::Lost
+        },
         call: Call::Kubernetes(Arc::new(Unkeep {
             file,
             has_guard,
@@ -168,7 +172,7 @@ impl KeptVolume {
         let Key { namespace, name } = &self.pvc;
         let pvc_path = format!("/api/v1/namespaces/{namespace}/persistentvolumeclaims/{name}");
         let pv = session.get(&path).await?;
-let pvc = session.get(&pvc_path).await?;
+        let pvc = session.get(&pvc_path).await?;
         let Some((pv, pvc)) = pv.zip(pvc) else {
             return Ok(false);
         };

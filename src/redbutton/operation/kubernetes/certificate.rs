@@ -139,7 +139,9 @@ impl Trigger for Renewal {
             "lastTransitionTime": Time::now().strftime("%Y-%m-%dT%H:%M:%SZ").to_string(),
         });
         let conditions = object["status"]["conditions"].as_array().into_iter();
-        let others = conditions.flatten().filter(|condition| condition["type"] != ISSUING);
+        let others = conditions
+            .flatten()
+            .filter(|condition| condition["type"] != ISSUING);
         let mut updated = object.clone();
         updated["status"]["conditions"] = others.cloned().chain([issuing]).collect();
         Write::Status(updated)

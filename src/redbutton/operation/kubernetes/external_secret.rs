@@ -58,7 +58,7 @@ fn step(inputs: &Inputs<'_>, object: &ObjectRef) -> Result<Step, String> {
     );
     let generates = has_generator(&found);
     let refresh = Refresh { value, generates };
-let impact = impact(&found, generates);
+    let impact = impact(&found, generates);
     trigger::step(inputs, &found, refresh, (FORCE_SYNC, command), impact)
 }
 

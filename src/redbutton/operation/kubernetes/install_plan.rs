@@ -65,7 +65,7 @@ fn approval(inputs: &Inputs<'_>, object: &ObjectRef) -> Result<Step, String> {
         return Err(format!("it has ended: its phase is {phase}"));
     }
     let meta = &plan.meta;
-let key = &object.key;
+    let key = &object.key;
     let target = Target::new(object.clone(), &*meta.uid, &*meta.resource_version);
     let command = format!(
         r#"{} patch installplan {} -n {} --type merge -p '{{"spec":{{"approved":true}}}}'"#,

@@ -124,8 +124,8 @@ impl KubeOperation for JobOperation {
 
     fn command(&self, words: &CommandWords<'_>) -> String {
         let tool = words.tool;
-let name = &words.name;
-let place = &words.place;
+        let name = &words.name;
+        let place = &words.place;
         match self {
             Self::Delete => words.verb("delete"),
             Self::Trigger => {

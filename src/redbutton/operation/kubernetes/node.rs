@@ -105,7 +105,7 @@ impl KubeOperation for NodeOperation {
 
     fn command(&self, words: &CommandWords<'_>) -> String {
         let tool = words.node_tool;
-let name = &words.name;
+        let name = &words.name;
         match self {
             Self::Cordon => format!("{tool} cordon {name}"),
             Self::Uncordon => format!("{tool} uncordon {name}"),

@@ -76,10 +76,12 @@ impl ObjectOperation {
         if meta.deleting.is_none() || count == 0 {
             return Vec::new();
         }
-let mut offered = Vec::new();
-if count > 1 { offered.extend((0..count).map(Some).map(Self::RemoveFinalizers)); }
-offered.push(Self::RemoveFinalizers(None));
-offered
+        let mut offered = Vec::new();
+        if count > 1 {
+            offered.extend((0..count).map(Some).map(Self::RemoveFinalizers));
+        }
+        offered.push(Self::RemoveFinalizers(None));
+        offered
     }
 
     async fn request(self, object: ObjectSession<'_>) -> Result<KubeCall, DryRun> {
@@ -187,8 +189,11 @@ async fn deletion(
     is_alone: bool,
 ) -> Result<KubeCall, DryRun> {
     let planned = object.planned;
-let target = object.target();
-    let is_static = planned.resource.as_ref().is_some_and(|resource| resource.is_static);
+    let target = object.target();
+    let is_static = planned
+        .resource
+        .as_ref()
+        .is_some_and(|resource| resource.is_static);
     let mut call = if is_static {
         request::delete(target)
     } else {

@@ -122,7 +122,7 @@ impl KubeOperation for PodOperation {
     fn run<'a>(&'a self, pod: ObjectSession<'a>) -> BoxFuture<'a, Result<String, WaitResult>> {
         Box::pin(async move {
             let client = pod.client();
-let target = pod.target();
+            let target = pod.target();
             let controller = controller_of(client, target).await;
             let guest = VmGuest::of(client, target).await;
             let state = match pod.session.exchange(&self.request(target)).await {
@@ -149,8 +149,8 @@ let target = pod.target();
 /// kubectl has no command that evicts a single pod.
 fn eviction_command(words: &CommandWords<'_>) -> String {
     let tool = words.tool;
-let name = &words.name;
-let key = &words.object.key;
+    let name = &words.name;
+    let key = &words.object.key;
     let metadata = json!({"name": &*key.name});
     let body = json!({"apiVersion": "policy/v1", "kind": "Eviction", "metadata": metadata});
     format!(

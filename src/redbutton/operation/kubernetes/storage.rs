@@ -186,7 +186,7 @@ pub(in crate::redbutton) fn size(quantity: Quantity) -> String {
 /// Formats a number of Gi, as Ti where it is a multiple of a quarter Ti.
 pub(in crate::redbutton) fn format_gib(gib: i64) -> String {
     let tib = gib / 1024;
-let quarters = gib % 1024 / 256;
+    let quarters = gib % 1024 / 256;
     if tib == 0 || gib % 256 != 0 {
         return format!("{gib} Gi");
     }

@@ -59,7 +59,9 @@ fn is_listed(inventory: &Inventory, object: &ObjectRef) -> bool {
         let apps = inventory.apps_managing(&object.kind, &class.meta);
         let mut resources = apps.iter().flat_map(|app| &app.resources);
         is_left_forced(&class)
-            || resources.any(|resource| resource.reference() == *object && resource.sync == SyncStatus::OutOfSync)
+            || resources.any(|resource| {
+                resource.reference() == *object && resource.sync == SyncStatus::OutOfSync
+            })
     })
 }
 
@@ -113,7 +115,7 @@ fn step(inputs: &Inputs<'_>, object: &ObjectRef) -> Result<Step, String> {
 /// Returns the class to create in place of a live one.
 fn successor(live: &Value) -> Value {
     let mut class = live.clone();
-let old = &live["metadata"];
+    let old = &live["metadata"];
     let mut annotations = old["annotations"].as_object().cloned().unwrap_or_default();
     match without_forcing(text(&old["annotations"][SYNC_OPTIONS])) {
         Some(rest) if rest.is_empty() => drop(annotations.shift_remove(SYNC_OPTIONS)),
@@ -136,9 +138,13 @@ struct Recreate {
 impl Recreate {
     async fn read(&self, session: &Session<'_>) -> Result<Value, DryRun> {
         let live = self.class.check(session).await?;
-        if items(&live["metadata"]["finalizers"]).is_empty() {Ok(live)} else {Err(DryRun::Refused(
+        if items(&live["metadata"]["finalizers"]).is_empty() {
+            Ok(live)
+        } else {
+            Err(DryRun::Refused(
                 "a finalizer would hold back its deletion".into(),
-            ))}
+            ))
+        }
     }
 
     async fn delete(&self, session: &Session<'_>, live: &Value) -> Result<Value, RequestError> {
@@ -186,11 +192,15 @@ impl Procedure for Recreate {
             };
             let name = &self.class.target.object.key.name;
             let options = text(&created["metadata"]["annotations"][SYNC_OPTIONS]);
-            if created["reclaimPolicy"] == RETAIN && without_forcing(options).is_none() {Ok(format!(
+            if created["reclaimPolicy"] == RETAIN && without_forcing(options).is_none() {
+                Ok(format!(
                     "StorageClass {name} has Retain, and no sync option recreates it"
-                ))} else {Err(WaitResult::Failed(format!(
+                ))
+            } else {
+                Err(WaitResult::Failed(format!(
                     "another client has created StorageClass {name} again as it was: push the patch first"
-                )))}
+                )))
+            }
         })
     }
 }

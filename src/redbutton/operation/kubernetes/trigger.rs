@@ -71,7 +71,7 @@ pub(super) fn step(
         return Err(reason);
     }
     let meta = &object.meta;
-let kind = inputs.inventory.api_kind(&object.kind);
+    let kind = inputs.inventory.api_kind(&object.kind);
     let kind = kind.ok_or_else(|| format!("the server has no kind {}", object.kind))?;
     let target = Target::new(object.reference(), &*meta.uid, &*meta.resource_version);
     let run = Run {
@@ -101,7 +101,9 @@ pub(super) fn condition<'v>(object: &'v Value, kind: &str) -> &'v Value {
 
 /// Returns what a condition says.
 pub(super) fn message(condition: &Value) -> &str {
-    let message = condition["message"].as_str().filter(|message| !message.is_empty());
+    let message = condition["message"]
+        .as_str()
+        .filter(|message| !message.is_empty());
     let text = message.or_else(|| condition["reason"].as_str());
     text.unwrap_or("it gives no reason")
 }

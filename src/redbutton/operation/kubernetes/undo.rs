@@ -163,7 +163,7 @@ fn call(
     revision: &Revision<'_>,
 ) -> Call {
     let key = &workload.meta.key;
-let meta = revision.meta;
+    let meta = revision.meta;
     let source = Target::new(
         revision.kind.at(&meta.key),
         &*meta.uid,
@@ -205,7 +205,7 @@ fn impact(
 ) -> Vec<ImpactLine> {
     use ImpactLevel::{Caution, Git, Plain};
     let name = workload.meta.name();
-let number = revision.number;
+    let number = revision.number;
     let text =
         format!("the rollout of {name} returns from revision {current} to revision {number}");
     let mut lines = vec![ImpactLine::new(Plain, text)];
@@ -222,7 +222,7 @@ let number = revision.number;
     }
     if let Some(owner) = workload.meta.controller() {
         let kind = &owner.kind;
-let owner = &owner.name;
+        let owner = &owner.name;
         let text = format!("{kind} {owner} controls {name}, and may revert this");
         lines.push(ImpactLine::new(Caution, text));
     }

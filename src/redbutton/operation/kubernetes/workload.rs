@@ -124,8 +124,8 @@ impl KubeOperation for WorkloadOperation {
 
     fn command(&self, words: &CommandWords<'_>) -> String {
         let tool = words.tool;
-let kind = &words.kind;
-let place = &words.place;
+        let kind = &words.kind;
+        let place = &words.place;
         match self {
             Self::Restart => format!("{tool} rollout restart {kind}/{place}"),
             Self::Scale(replicas) => format!("{tool} scale {kind}/{place} --replicas={replicas}"),

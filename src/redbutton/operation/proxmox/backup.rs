@@ -80,8 +80,8 @@ fn free(storage: &PveStorage) -> Option<u64> {
 
 fn vzdump(guest: &Guest, target: Target, storage: &PveStorage) -> Step {
     let id = guest.id;
-let title = guest.title();
-let name = &*storage.name;
+    let title = guest.title();
+    let name = &*storage.name;
     let mut options = vec![
         ("storage", name.to_owned()),
         ("mode", "snapshot".to_owned()),
@@ -101,10 +101,14 @@ let name = &*storage.name;
     options.push(("vmid", id.to_string()));
     let skipped = guest.unsaved_volumes(&Archive::NotRead);
     let skipped: Vec<&str> = skipped.iter().map(|(volume, _)| &*volume.key).collect();
-    let done = if skipped.is_empty() {format!("{title} was backed up to {name}")} else {format!(
+    let done = if skipped.is_empty() {
+        format!("{title} was backed up to {name}")
+    } else {
+        format!(
             "{title} was backed up to {name}, without {}",
             skipped.join(", ")
-        )};
+        )
+    };
     Step {
         way: format!("vzdump to {name}"),
         at_risk: DataAtRisk::Nothing,
@@ -126,7 +130,7 @@ let name = &*storage.name;
 
 fn impact(guest: &Guest, storage: &PveStorage) -> Vec<ImpactLine> {
     let title = guest.title();
-let name = &storage.name;
+    let name = &storage.name;
     let plain = |text: String| ImpactLine::new(ImpactLevel::Plain, text);
     let caution = |text: String| ImpactLine::new(ImpactLevel::Caution, text);
     let mut lines = vec![

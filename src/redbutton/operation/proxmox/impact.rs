@@ -52,17 +52,23 @@ pub(super) fn add_impact(
     now: Time,
 ) {
     let guest = change.guest;
-let operation = change.operation;
+    let operation = change.operation;
     let is_rollback = matches!(operation, GuestOperation::Rollback(_));
     plan.impact.push(direct_effect(change, now));
     if is_rollback {
         plan.impact.extend(power_after_rollback(change));
         let taken = change.snapshot.and_then(|snapshot| snapshot.at);
-        if let GuestBackup::Usable(at) = guest.backup_status() && let Some(taken) = taken {
-            plan.undo = Some(if at > taken {format!(
+        if let GuestBackup::Usable(at) = guest.backup_status()
+            && let Some(taken) = taken
+        {
+            plan.undo = Some(if at > taken {
+                format!(
                     "restore its backup from {} ago. Anything newer stays lost",
                     elapsed(at, now)
-                )} else {"this cannot be undone: its last backup is older than the snapshot".into()});
+                )
+            } else {
+                "this cannot be undone: its last backup is older than the snapshot".into()
+            });
         }
     }
     if operation == GuestOperation::Stop && guest.state() == GuestState::IoError {
@@ -92,7 +98,7 @@ let operation = change.operation;
 /// Returns the effect of the action on the guest itself.
 fn direct_effect(change: &GuestChange<'_>, now: Time) -> ImpactLine {
     let guest = change.guest.title();
-let state = change.guest.state();
+    let state = change.guest.state();
     let snapshot = change.snapshot_name();
     let taken = change.snapshot.and_then(|snapshot| snapshot.at);
     let age = elapsed(taken.unwrap_or(now), now);
@@ -266,7 +272,10 @@ fn backup(guest: &Guest, now: Time) -> ImpactLine {
 /// Returns the line that names the volumes which vzdump skips, if the guest has a backup.
 fn skipped_volumes(guest: &Guest) -> Option<ImpactLine> {
     let skipped = guest.unsaved_volumes(&Archive::NotRead);
-    let names: Vec<String> = skipped.iter().map(|(volume, _)| volume.to_string()).collect();
+    let names: Vec<String> = skipped
+        .iter()
+        .map(|(volume, _)| volume.to_string())
+        .collect();
     let has_backup = matches!(guest.backup_status(), GuestBackup::Usable(_));
     (has_backup && !names.is_empty()).then(|| {
         let text = format!(

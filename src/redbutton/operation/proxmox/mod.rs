@@ -215,7 +215,7 @@ impl GuestOperation {
             GuestKind::Qemu => "qm",
         };
         let id = guest.id;
-let snapshot = shell_word(change.snapshot_name());
+        let snapshot = shell_word(change.snapshot_name());
         let arguments = match self {
             Self::Start => format!("start {id}"),
             Self::Resume => format!("resume {id}"),

@@ -47,7 +47,9 @@ pub(crate) fn plan(
     options: GuestOptions<'_>,
     now: Time,
 ) -> Result<OperationPlan, Refusal> {
-    if let Operation::Guest(GuestOperation::Destroy) = operation && let Some(first) = objects.first() {
+    if let Operation::Guest(GuestOperation::Destroy) = operation
+        && let Some(first) = objects.first()
+    {
         let instead = match profile.git.guest_removal.as_str() {
             "" => "remove it with the tool that manages it, or on its host",
             instead => instead,
@@ -65,7 +67,7 @@ pub(crate) fn plan(
     let mut plan = OperationPlan::new(operation, inventory.identity.context.to_string());
     let mut impacts = Vec::with_capacity(objects.len());
     let mut shutting_down = Vec::new();
-let mut archives = Vec::new();
+    let mut archives = Vec::new();
     for object in objects {
         let state = inventory.proxmox.get(&object.key.namespace);
         let Some((state, guest)) = state.zip(inventory.guest(object)) else {
@@ -186,7 +188,9 @@ fn applicable(
     let refusal = |detail: &str| Refusal::Wrong(object.clone(), format!("{label}{detail}"));
     let offered = Operation::for_guest(guest);
     let operation = match wanted {
-        Operation::Guest(operation) if offered.iter().any(|other| other.is_like(wanted)) => operation,
+        Operation::Guest(operation) if offered.iter().any(|other| other.is_like(wanted)) => {
+            operation
+        }
         _ => return Err(refusal(&format!(" while it is {}", guest.status_label()))),
     };
     // in the cases below the server would accept the request, and its task would fail

@@ -55,10 +55,15 @@ impl RollbackFacts {
         let volumes = guest.volumes();
         let is_on_zfs = |volume: &&GuestVolume| {
             let mut storages = state.storages.iter();
-            storages.any(|storage| volume.storage() == Some(&*storage.name) && ZFS.contains(&&*storage.kind))
+            storages.any(|storage| {
+                volume.storage() == Some(&*storage.name) && ZFS.contains(&&*storage.kind)
+            })
         };
         let attached = volumes.iter().filter(|volume| volume.is_attached());
-        let on_zfs = attached.filter(is_on_zfs).map(|volume| volume.id.clone()).collect();
+        let on_zfs = attached
+            .filter(is_on_zfs)
+            .map(|volume| volume.id.clone())
+            .collect();
         let newer = guest.snapshots_after(snapshot);
         let backup = guest.newest_usable();
         Self {
@@ -203,7 +208,11 @@ impl OperationPlan {
         self.impact
             .extend(lines.map(|(level, text)| ImpactLine::new(level, text)));
         let is_unsaved = self.rollbacks().any(|facts| facts.verdict.is_unsaved);
-        self.unsaved = if is_unsaved {DataAtRisk::Lost} else {DataAtRisk::Nothing};
+        self.unsaved = if is_unsaved {
+            DataAtRisk::Lost
+        } else {
+            DataAtRisk::Nothing
+        };
     }
 
     /// Whether a new backup of a guest would hold data for which its rollback needs the override.

@@ -77,7 +77,10 @@ impl OperationPlan {
             _ => return,
         }
         let nth = self.targets.iter().position(|other| other == target);
-if !self.runs_as_typed && let Some(nth) = nth && let Some(command) = self.commands.get_mut(nth) {
+        if !self.runs_as_typed
+            && let Some(nth) = nth
+            && let Some(command) = self.commands.get_mut(nth)
+        {
             *command = with_option(command, "--overrule-shutdown 1");
         }
         let text = overruling(target);

@@ -20,8 +20,8 @@ const TOGETHER: i64 = 3600;
 /// Adds the rebinds for the other PVCs of the same pods. Returns a warning for each that is in doubt.
 pub(super) fn add(inputs: &Inputs<'_>, all: &mut Vec<Rebind>) -> Result<Vec<ImpactLine>, Obstacle> {
     let inventory = inputs.inventory;
-let mut warnings = Vec::new();
-let mut next = 0;
+    let mut warnings = Vec::new();
+    let mut next = 0;
     while let Some(first) = all.get(next) {
         let mut found = Vec::new();
         for key in mounted_with(inventory, &first.to.pvc) {

@@ -76,10 +76,12 @@ impl Destination {
             Lookup::NotRead(reason) => {
                 return Err(format!("PVC {key} was not read ({reason})").into());
             }
-found if stays => found.found().cloned(),
-_ => None,
+            found if stays => found.found().cloned(),
+            _ => None,
         };
-        if let Some(rival) = reserved_for(inventory, key).find(|reserved| Some(reserved.meta.name()) != pv) {
+        if let Some(rival) =
+            reserved_for(inventory, key).find(|reserved| Some(reserved.meta.name()) != pv)
+        {
             let name = rival.meta.name();
             return Err(
                 format!("PV {name} is reserved for PVC {key}: finish its rebind first").into(),
@@ -96,7 +98,11 @@ _ => None,
             tracking: Tracking::of(inventory),
         };
         if let Some(present) = present {
-            if let Some(owner) = present.meta.controller().filter(|owner| owner.kind == "Pod") {
+            if let Some(owner) = present
+                .meta
+                .controller()
+                .filter(|owner| owner.kind == "Pod")
+            {
                 return Err(format!("PVC {key} ends with pod {}", owner.name).into());
             }
             if let Some(mismatch) = volume.and_then(|volume| Mismatch::of(&planned, volume)) {

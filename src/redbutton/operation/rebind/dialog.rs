@@ -28,11 +28,11 @@ use crate::{
 
 pub(super) fn impact(inputs: &Inputs<'_>, rebind: &Rebind, is_alone: bool) -> Vec<ImpactLine> {
     let to = &rebind.to;
-let volume = &rebind.volume;
-let pv = rebind.pv();
+    let volume = &rebind.volume;
+    let pv = rebind.pv();
     let inventory = inputs.inventory;
-let key = &to.pvc;
-let now = Some(inputs.now);
+    let key = &to.pvc;
+    let now = Some(inputs.now);
     let headline = |name: &str| {
         let source = format!(
             "{name} ({}, {})",
@@ -158,7 +158,11 @@ impl Destination {
 /// The effect on the PVC that has to make room, and on its pods.
 fn replacement(inventory: &Inventory, replaced: &Occupant, pv: &str) -> Vec<ImpactLine> {
     let pvc = &replaced.pvc;
-    let displaced = if pvc.volume == pv { None } else { bound_volume(inventory, pvc) };
+    let displaced = if pvc.volume == pv {
+        None
+    } else {
+        bound_volume(inventory, pvc)
+    };
     let mut texts = vec![match displaced {
         Some(present) => format!(
             "it deletes the present PVC and creates it again. Its PV {} is kept first: \
@@ -230,8 +234,8 @@ pub(super) fn command(all: &[Rebind]) -> String {
 
 fn by_hand(inputs: &Inputs<'_>, rebind: &Rebind) -> String {
     let tool = inputs.tool();
-let to = &rebind.to;
-let key = &rebind.to.pvc;
+    let to = &rebind.to;
+    let key = &rebind.to.pvc;
     if rebind.lets_pv_go() {
         return "set Retain on the PV, save its manifest, and create it again once it is gone"
             .into();

@@ -97,7 +97,8 @@ fn may_be_resumed(found: &Value, parent: &App) -> bool {
     let own = ObjectOptions::from_manifest(found);
     let has = |name: &str| {
         let mut inherited = parent.sync_options.iter();
-        own.option(name) == Some("true") || inherited.any(|option| **option == format!("{name}=true"))
+        own.option(name) == Some("true")
+            || inherited.any(|option| **option == format!("{name}=true"))
     };
     applied.is_null()
         || !applied["spec"]["syncPolicy"]["automated"]["enabled"].is_null()
@@ -108,8 +109,12 @@ fn may_be_resumed(found: &Value, parent: &App) -> bool {
 
 /// The command that switches auto-sync on again, with the settings that it had.
 fn resume_command(app: &App, found: &Value) -> String {
-    let auto = if lacks_policy(found) { app.auto_sync } else { None };
-let Some(auto) = auto else {
+    let auto = if lacks_policy(found) {
+        app.auto_sync
+    } else {
+        None
+    };
+    let Some(auto) = auto else {
         return AppOperation::AutoSync(true).command(app, &[]);
     };
     let flag = |is_set, flag| if is_set { flag } else { "" };
@@ -134,7 +139,9 @@ impl ManagingApp {
         while let Some(app) = next {
             let found = pause(session, app, trail).await?;
             commands.push(format!("`{}`", resume_command(app, &found)));
-            next = parents.next().filter(|parent| may_be_resumed(&found, parent));
+            next = parents
+                .next()
+                .filter(|parent| may_be_resumed(&found, parent));
         }
         Ok(commands)
     }
@@ -165,7 +172,11 @@ impl ManagingApp {
 
     async fn wait_until_idle(&self, session: &Session<'_>, timeout: Duration) -> Result<(), Halt> {
         let read = || async {
-            Ok(if self.terminate(session).await? {Progress::Running("has not ended yet".into())} else {Progress::Done("has ended".into())})
+            Ok(if self.terminate(session).await? {
+                Progress::Running("has not ended yet".into())
+            } else {
+                Progress::Done("has ended".into())
+            })
         };
         let title = format!("the sync of Argo CD app {}", self.app.meta.name());
         session.wait_for(&title, timeout, read).await?;
@@ -190,7 +201,11 @@ impl ManagingApp {
             Threat::Prunes(object) => format!("put {} back into Git", object.short()),
             Threat::Recreates(object) | Threat::MayRecreate(object) => {
                 let is_cleared = *object == Kind::Claim.at(pvc) && self.generator().is_none();
-                let place = if is_cleared {"Git"} else {"Git and in the cluster"};
+                let place = if is_cleared {
+                    "Git"
+                } else {
+                    "Git and in the cluster"
+                };
                 format!(
                     "remove Force and Replace from the sync options of {} in {place}",
                     object.short()
@@ -212,7 +227,12 @@ impl Destination {
         session: &Session<'_>,
         trail: &mut Trail,
     ) -> Result<(), Halt> {
-        for managing in self.syncs.apps.iter().filter(|managing| managing.threat.is_none()) {
+        for managing in self
+            .syncs
+            .apps
+            .iter()
+            .filter(|managing| managing.threat.is_none())
+        {
             // a rebind that holds nothing needs no permission for Applications
             let Ok(found) = read(session, &managing.app).await else {
                 continue;
@@ -263,7 +283,10 @@ impl Destination {
             }
         }
         let apps = &self.syncs.apps;
-        let corrections = Vec::from_iter(apps.iter().filter_map(|managing| managing.correction(&self.pvc)));
+        let corrections = Vec::from_iter(
+            apps.iter()
+                .filter_map(|managing| managing.correction(&self.pvc)),
+        );
         // with auto-sync on, the difference would start a sync
         if !corrections.is_empty() && apps.iter().all(|managing| managing.generator().is_none()) {
             self.clear_options(session).await?;

@@ -25,7 +25,9 @@ const CONTENT_TYPE: &str = "cdi.kubevirt.io/storage.contentType";
 /// Returns the PVC that gets the volume, in place of the `present` one if there is one.
 pub(super) fn new_pvc(rebind: &Rebind, pv: &Value, present: Option<&Value>) -> Value {
     let to = &rebind.to;
-    if !to.has_data_volume && let Some(present) = present {
+    if !to.has_data_volume
+        && let Some(present) = present
+    {
         return same_pvc(present, rebind.pv());
     }
     let mut pvc = plain_pvc(&to.pvc, &rebind.volume);
@@ -80,9 +82,16 @@ fn plain_pvc(key: &Key, volume: &Volume) -> Value {
 /// owners by which that would happen again.
 fn same_pvc(present: &Value, pv: &str) -> Value {
     let meta = &present["metadata"];
-    let is_binding = |name: &str| BINDING_PREFIXES.iter().any(|prefix| name.starts_with(prefix));
-    let owners = if is_deleted(present) { None } else { meta["ownerReferences"]
-        .as_array() };
+    let is_binding = |name: &str| {
+        BINDING_PREFIXES
+            .iter()
+            .any(|prefix| name.starts_with(prefix))
+    };
+    let owners = if is_deleted(present) {
+        None
+    } else {
+        meta["ownerReferences"].as_array()
+    };
     let mut spec = present["spec"].clone();
     spec["volumeName"] = pv.into();
     json!({

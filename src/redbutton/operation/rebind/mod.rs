@@ -147,7 +147,11 @@ fn step(inputs: &Inputs<'_>, wanted: &[(ObjectRef, Option<Key>)]) -> Result<Step
         .flat_map(|rebind| dialog::impact(inputs, rebind, all.len() == 1));
     let syncs = all.iter().flat_map(|rebind| rebind.to.sync_impact());
     Ok(Step {
-        way: if first.is_to_former_pvc() {"under its old name".into()} else {format!("as PVC {}", first.to.pvc)},
+        way: if first.is_to_former_pvc() {
+            "under its old name".into()
+        } else {
+            format!("as PVC {}", first.to.pvc)
+        },
         target: Target {
             called: first.to.pvc.name.to_string(),
             ..Target::new(
@@ -179,7 +183,10 @@ fn rebind(inputs: &Inputs<'_>, object: &ObjectRef, to: Option<&Key>) -> Result<R
     let to = to.unwrap_or(former.ok_or_else(|| why_not_released(&volume))?);
     let holder = leaving.filter(|pvc| pvc.meta.key != *to);
     let holder = holder.map(|pvc| Occupant::of(inventory, pvc)).transpose()?;
-    if let Some(holder) = holder.as_ref().filter(|holder| holder.pvc.meta.deleting.is_some()) {
+    if let Some(holder) = holder
+        .as_ref()
+        .filter(|holder| holder.pvc.meta.deleting.is_some())
+    {
         obstacle::check_pods(inventory, holder)?;
     }
     let to = Destination::plan(inputs, to, Some(&volume))?;

@@ -98,7 +98,7 @@ impl NamespacePlan {
 
     pub(in crate::redbutton::operation) fn impact(&self) -> impl Iterator<Item = ImpactLine> {
         let name = &self.name;
-let without = "without its former labels and objects";
+        let without = "without its former labels and objects";
         let line = match self.state {
             NamespaceState::Exists => None,
             NamespaceState::Missing => Some((

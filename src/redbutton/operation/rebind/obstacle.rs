@@ -75,7 +75,7 @@ pub(in crate::redbutton::operation) fn check_can_be_kept(
     if is_kept(pv) {
         return Ok(());
     }
-let Some(app) = managing_app(&pv.meta) else {
+    let Some(app) = managing_app(&pv.meta) else {
         return Ok(());
     };
     let name = pv.meta.name();
@@ -123,14 +123,21 @@ fn running_vm(inventory: &Inventory, pvc: &Claim, pod: &str) -> Obstacle {
         )
     };
     // A stop leaves the other strategies as they are, so Argo CD has nothing to revert.
-let is_reverted = matches!(RunStrategy::of(vm), Some(RunStrategy::Always | RunStrategy::Once));
-if is_reverted && let Some(obstacle) = in_git(
-        inventory,
-        (Kind::Vm, &vm.meta),
-        &["spec", "runStrategy"],
-        steps,
-    ) { return obstacle; }
-format!("{problem}: stop it first").into()
+    let is_reverted = matches!(
+        RunStrategy::of(vm),
+        Some(RunStrategy::Always | RunStrategy::Once)
+    );
+    if is_reverted
+        && let Some(obstacle) = in_git(
+            inventory,
+            (Kind::Vm, &vm.meta),
+            &["spec", "runStrategy"],
+            steps,
+        )
+    {
+        return obstacle;
+    }
+    format!("{problem}: stop it first").into()
 }
 
 /// Something that a PVC asks for and a volume lacks. Kubernetes ignores a reservation then, and
@@ -146,12 +153,14 @@ pub(super) struct Mismatch {
 impl Mismatch {
     pub(super) fn of(to: &Destination, volume: &Volume) -> Option<Self> {
         // Nothing else creates the PVC of a DataVolume, so it is made to fit.
-        if to.has_data_volume { return None; }
-let pvc = to.present.as_ref()?;
+        if to.has_data_volume {
+            return None;
+        }
+        let pvc = to.present.as_ref()?;
         let is_block = |mode: &str| mode == "Block";
         let (problem, field, value): (_, &[&str], _) = if pvc.requested > volume.capacity {
             let wanted = pvc.requested.bytes();
-let size = volume.capacity.bytes();
+            let size = volume.capacity.bytes();
             let problem = format!("requests {wanted} of a volume that has {size}");
             (
                 problem,
@@ -183,12 +192,16 @@ let size = volume.capacity.bytes();
 
     pub(super) fn steps(&self, inventory: &Inventory, pvc: &Claim) -> Obstacle {
         let key = &pvc.meta.key;
-let field = self.field.join(".");
-let value = &self.value;
-        let last = if field.ends_with("storage") {format!(
+        let field = self.field.join(".");
+        let value = &self.value;
+        let last = if field.ends_with("storage") {
+            format!(
                 " 4. Set it to {} again, which expands the volume if its class allows that.",
                 pvc.requested.in_manifest()
-            )} else {String::new()};
+            )
+        } else {
+            String::new()
+        };
         let steps = |place: &str| {
             format!(
                 "the present PVC {key} {}, and would be made again like that. 1. Set {field} to {value} in {place}. \

@@ -80,7 +80,8 @@ impl Procedure for Rebinds {
 
     fn undo(&self) -> Option<&'static str> {
         let displaces = |rebind: &Rebind| {
-            rebind.to
+            rebind
+                .to
                 .replaced
                 .as_ref()
                 .is_some_and(|old| !["", rebind.pv()].contains(&old.pvc.volume.as_str()))
@@ -222,7 +223,11 @@ async fn execute(
     }
     let mut present = Vec::new();
     for rebind in rebinds {
-        present.push(if rebind.lets_pv_go() {rebind.let_pv_go(session, trail).await?} else {rebind.clone()});
+        present.push(if rebind.lets_pv_go() {
+            rebind.let_pv_go(session, trail).await?
+        } else {
+            rebind.clone()
+        });
     }
     let rebinds = &present;
     let holders = Vec::from_iter(rebinds.iter().flat_map(|rebind| &rebind.holder));
@@ -257,7 +262,7 @@ async fn execute(
         states.push(live.bind(session, trail).await?);
     }
     let mut corrections = BTreeSet::new();
-let mut resumptions = BTreeSet::new();
+    let mut resumptions = BTreeSet::new();
     for rebind in rebinds {
         let (correct, resume) = rebind.to.finish_hold(session, trail).await?;
         corrections.extend(correct);
@@ -276,7 +281,7 @@ impl Live<'_> {
     /// Creates the namespace, keeps the present volume, and tells CDI to create no PVC.
     async fn prepare(&self, session: &Session<'_>, trail: &mut Trail) -> Result<(), Halt> {
         let to = &self.rebind.to;
-let key = &self.rebind.to.pvc;
+        let key = &self.rebind.to.pvc;
         if self.namespace == NamespaceState::Missing {
             let create = async {
                 or_done(
@@ -304,7 +309,7 @@ let key = &self.rebind.to.pvc;
 
     async fn reserve(&self, session: &Session<'_>, trail: &mut Trail) -> Result<(), Halt> {
         let key = &self.rebind.to.pvc;
-let pv = self.rebind.pv();
+        let pv = self.rebind.pv();
         // A PVC that has lost its PV binds again only by its UID.
         let waiting = self
             .pvc
@@ -339,8 +344,10 @@ let pv = self.rebind.pv();
     /// Creates the PVC, and waits until it has the volume.
     async fn bind(&self, session: &Session<'_>, trail: &mut Trail) -> Result<String, Halt> {
         let rebind = self.rebind;
-let title = format!("PVC {}", self.rebind.to.pvc);
-        if self.replaced.is_some_and(|replaced| replaced.pvc.volume == rebind.pv())
+        let title = format!("PVC {}", self.rebind.to.pvc);
+        if self
+            .replaced
+            .is_some_and(|replaced| replaced.pvc.volume == rebind.pv())
             && rebind.to.has_data_volume
             && rebind.saved.is_none()
         {
@@ -437,7 +444,7 @@ impl Rebind {
     /// Reads the objects, and refuses them if the rebind would do more than was shown.
     async fn read(&self, session: &Session<'_>) -> Result<Live<'_>, Halt> {
         let to = &self.to;
-let key = &self.to.pvc;
+        let key = &self.to.pvc;
         let pv = self.read_pv(session).await?;
         // A PVC that is newer than the list of PVCs only seems to be gone.
         if self.awaits_release
@@ -465,7 +472,7 @@ let key = &self.to.pvc;
             _ => None,
         };
         let mut replaced = None;
-let mut displaced = None;
+        let mut displaced = None;
         let is_in_the_way =
             |pvc: &&Value| decode_pvc(pvc).is_none_or(|pvc| !to.can_bind(&pvc, self.pv()));
         if let Some(pvc) = pvc.as_ref().filter(is_in_the_way) {
@@ -550,7 +557,7 @@ let mut displaced = None;
             Err(_) => "could not be read".into(),
         };
         let pv_path = self.pv_path();
-let pvc_path = self.pvc_path();
+        let pvc_path = self.pvc_path();
         let (pv, pvc) = tokio::join!(session.get(&pv_path), session.get(&pvc_path));
         format!("the PV {}, and the PVC {}", describe(pv), describe(pvc))
     }
@@ -573,7 +580,7 @@ let pvc_path = self.pvc_path();
             return Ok(Progress::Failed("was deleted by someone else".into()));
         };
         let pv = self.pv();
-let volume = volume_name(&pvc);
+        let volume = volume_name(&pvc);
         Ok(match phase(&pvc) {
             _ if !["", pv].contains(&volume) => {
                 Progress::Failed(format!("has got PV {volume} instead"))

@@ -73,10 +73,14 @@ impl Occupant {
     /// Returns the pods to delete, unless the dialog did not cover one of them.
     pub(super) async fn expected_pods(&self, session: &Session<'_>) -> Result<Vec<Value>, Halt> {
         let pods = self.users(session).await?;
-        if pods.iter().all(|pod| self.is_expected(pod)) {Ok(pods)} else {Err(Halt::Changed(format!(
+        if pods.iter().all(|pod| self.is_expected(pod)) {
+            Ok(pods)
+        } else {
+            Err(Halt::Changed(format!(
                 "the set of pods that use PVC {}",
                 self.pvc.meta.key
-            )))}
+            )))
+        }
     }
 
     pub(super) async fn wait_until_gone(&self, session: &Session<'_>) -> Result<(), WaitResult> {
@@ -110,7 +114,7 @@ pub(super) async fn remove(
     for occupant in occupants {
         let meta = &occupant.pvc.meta;
         let state = format!("PVC {} was deleted", meta.key);
-let path = path(Kind::Claim, &meta.key);
+        let path = path(Kind::Claim, &meta.key);
         trail.step(state, delete(session, &path, &meta.uid)).await?;
     }
     for occupant in occupants {

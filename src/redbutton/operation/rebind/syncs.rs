@@ -83,7 +83,7 @@ impl Subject {
     fn threat(&self, app: &App) -> Option<Threat> {
         let resource = self.listed_in(app)?;
         let object = self.object.clone();
-let options = self.options();
+        let options = self.options();
         let flags = SyncFlags {
             prune: is_syncing(app) || app.auto_sync.is_some_and(|auto| auto.prune),
             ..SyncFlags::default()
@@ -95,13 +95,20 @@ let options = self.options();
             return is_pruned.then_some(Threat::Prunes(object));
         }
         let differs = resource.sync != SyncStatus::Synced;
-        if deletes(if differs {Desired::Changed(&options)} else {Desired::Same(&options)}) {
+        if deletes(if differs {
+            Desired::Changed(&options)
+        } else {
+            Desired::Same(&options)
+        }) {
             return Some(Threat::Recreates(object));
         }
         if object.kind != Kind::Claim.as_str() {
             return None;
         }
-        let is_terminating = self.live.as_ref().is_some_and(|meta| meta.deleting.is_some());
+        let is_terminating = self
+            .live
+            .as_ref()
+            .is_some_and(|meta| meta.deleting.is_some());
         if differs && (is_syncing(app) || is_terminating || self.failed_to_delete(app)) {
             return Some(Threat::MayRecreate(object));
         }
@@ -129,11 +136,17 @@ fn subjects(inventory: &Inventory, to: &Destination) -> Vec<Subject> {
         is_created: present.is_none() || to.replaces_pvc(),
     }];
     let owner_of = |meta: &Meta| {
-        if meta.deleting.is_some() { return None; }
-let owner = meta.owners.first()?;
+        if meta.deleting.is_some() {
+            return None;
+        }
+        let owner = meta.owners.first()?;
         Some(inventory.owner_reference(owner, meta.namespace()))
     };
-    let first = if to.has_data_volume {Some(Kind::DataVolume.at(&to.pvc))} else {present.and_then(owner_of)};
+    let first = if to.has_data_volume {
+        Some(Kind::DataVolume.at(&to.pvc))
+    } else {
+        present.and_then(owner_of)
+    };
     let owners = std::iter::successors(first, |child| owner_of(inventory.object(child)?.meta()));
     let namespace = ObjectRef::new(Kind::Namespace.as_str(), "", &to.pvc.namespace);
     for object in owners.take(MAX_DEPTH).chain([namespace]) {
@@ -151,9 +164,12 @@ let owner = meta.owners.first()?;
 
 fn parents(inventory: &Inventory, app: &Arc<App>) -> Vec<Arc<App>> {
     let mut chain = vec![app.clone()];
-    while chain.len() <= MAX_DEPTH && let Some(child) = chain.last() {
+    while chain.len() <= MAX_DEPTH
+        && let Some(child) = chain.last()
+    {
         let managing = inventory.apps_managing(Kind::App.as_str(), &child.meta);
-        let is_new = |candidate: &Arc<App>| chain.iter().all(|old| old.meta.key != candidate.meta.key);
+        let is_new =
+            |candidate: &Arc<App>| chain.iter().all(|old| old.meta.key != candidate.meta.key);
         let mut managing = managing.into_iter();
         match managing.find(|candidate| candidate.auto_sync.is_some() && is_new(candidate)) {
             Some(parent) => chain.push(parent.clone()),
@@ -181,7 +197,12 @@ impl Syncs {
         for app in inventory.apps.iter() {
             // the same names may be in use in another cluster
             let is_here = app.deploys_beside_itself() || tracking == Some(app.meta.name().as_str());
-            if !is_here || syncs.subjects.iter().all(|subject| subject.listed_in(app).is_none()) {
+            if !is_here
+                || syncs
+                    .subjects
+                    .iter()
+                    .all(|subject| subject.listed_in(app).is_none())
+            {
                 continue;
             }
             let managing = ManagingApp {
@@ -198,7 +219,10 @@ impl Syncs {
     }
 
     pub(super) fn threat(&self, app: &App) -> Option<Threat> {
-        self.subjects.iter().filter_map(|subject| subject.threat(app)).min()
+        self.subjects
+            .iter()
+            .filter_map(|subject| subject.threat(app))
+            .min()
     }
 
     pub(super) fn impact(&self) -> Vec<ImpactLine> {
@@ -233,8 +257,11 @@ impl ManagingApp {
     /// The ApplicationSet that may end its pause.
     pub(super) fn generator(&self) -> Option<&Text> {
         let mut chain = std::iter::once(&self.app).chain(&self.parents);
-        if self.is_paused() { chain
-            .find_map(|app| generator(app)) } else { None }
+        if self.is_paused() {
+            chain.find_map(|app| generator(app))
+        } else {
+            None
+        }
     }
 
     fn check_can_be_paused(&self) -> Result<(), Obstacle> {
@@ -268,7 +295,10 @@ impl ManagingApp {
                 format!("would delete {} again, by its sync options", object.short())
             }
             Some(Threat::MayRecreate(object)) => {
-                format!("may delete {} again, if Git has Force for it", object.short())
+                format!(
+                    "may delete {} again, if Git has Force for it",
+                    object.short()
+                )
             }
             Some(Threat::Prunes(object)) => format!("would prune {}", object.short()),
         };
@@ -279,14 +309,14 @@ impl ManagingApp {
             (false, false) => "",
         };
         let mut texts = vec![format!("a sync of Argo CD app {name} {reason}{action}")];
-if self.is_paused() {
-texts.extend(self.parents.iter().map(|parent| {
+        if self.is_paused() {
+            texts.extend(self.parents.iter().map(|parent| {
 format!(
 "it also switches auto-sync off for Argo CD app {}, if that would switch it on again",
 parent.meta.name()
 )
 }));
-}
+        }
         texts.extend(self.generator().map(|set| {
             format!("ApplicationSet {set} may switch auto-sync on again, so correct Git next")
         }));

@@ -30,13 +30,17 @@ impl Tracking {
         let mut tracking = Self::default();
         for app in inventory.apps.iter() {
             let namespace = app.namespace_there();
-let name = app.meta.name();
+            let name = app.meta.name();
             let home = match app.home.as_str() {
                 "" => namespace,
                 home => home,
             };
             tracking.homes.insert(home.into());
-            tracking.apps.insert(if home == namespace {name.to_string()} else {format!("{namespace}_{name}")});
+            tracking.apps.insert(if home == namespace {
+                name.to_string()
+            } else {
+                format!("{namespace}_{name}")
+            });
         }
         tracking
     }
@@ -55,7 +59,9 @@ let name = app.meta.name();
                 let own = settings["data"][LABEL_SETTING].as_str();
                 names.extend(own.filter(|label| !label.is_empty()).map(String::from));
             } else {
-                let naming = present.iter().filter(|(_, value)| self.apps.contains(value));
+                let naming = present
+                    .iter()
+                    .filter(|(_, value)| self.apps.contains(value));
                 names.extend(naming.map(|(name, _)| name.clone()));
             }
         }

@@ -46,7 +46,7 @@ impl ShownCopy {
     pub(super) fn of(copy: &Custom) -> Self {
         let plural = format!("{}s", copy.kind.to_lowercase());
         let version = &copy.api_version;
-let name = copy.meta.name();
+        let name = copy.meta.name();
         let path = match copy.meta.namespace().as_str() {
             "" => format!("/apis/{version}/{plural}/{name}"),
             namespace => format!("/apis/{version}/namespaces/{namespace}/{plural}/{name}"),

@@ -201,7 +201,7 @@ impl Request<'_> {
     /// The line with the copy's age and expiry, and whether it was ever restored.
     fn copy_line(&self) -> ImpactLine {
         let pvc = self.pvc.as_ref();
-let now = self.inputs.now;
+        let now = self.inputs.now;
         let text = describe_copy(self.inventory(), self.copy, pvc, now);
         ImpactLine::new(ImpactLevel::Caution, format!("{} was {text}", self.title()))
     }
@@ -209,7 +209,7 @@ let now = self.inputs.now;
     /// Says of which volume the copy is, if the PVC has had several.
     fn source_line(&self) -> Option<ImpactLine> {
         let pvc = self.pvc.as_ref()?;
-let now = self.inputs.now;
+        let now = self.inputs.now;
         let history = VolumeHistory::of(self.inventory(), pvc, now);
         let is_of_deleted =
             |copy: &&Custom| matches!(history.source_of(self.copies, copy), CopiedFrom::Deleted);
@@ -266,7 +266,7 @@ let now = self.inputs.now;
     /// create it meanwhile.
     fn is_name_free(&self, pvc: &Key) -> Result<bool, String> {
         let inventory = self.inventory();
-let reference = Kind::Claim.at(pvc);
+        let reference = Kind::Claim.at(pvc);
         let apps = inventory.apps.iter().filter(|app| app.auto_sync.is_some());
         let mut synced = apps.flat_map(|app| &app.resources);
         Ok(!self.pvc_exists(pvc)?
@@ -280,11 +280,15 @@ let reference = Kind::Claim.at(pvc);
         let kept = kept.filter(|pv| former_pvc(pv) == Some(pvc));
         kept.map(|pv| {
             let name = pv.meta.name();
-let history = describe_release(pv, Some(self.inputs.now));
-            let (level, advice) = if is_displaced(pv) {(ImpactLevel::Plain, "stays as it is")} else {(
+            let history = describe_release(pv, Some(self.inputs.now));
+            let (level, advice) = if is_displaced(pv) {
+                (ImpactLevel::Plain, "stays as it is")
+            } else {
+                (
                     ImpactLevel::Caution,
                     "may have newer data: rebind it instead, unless that data is damaged",
-                )};
+                )
+            };
             ImpactLine::new(
                 level,
                 format!("PV {name} was kept from PVC {pvc} ({history}) and {advice}"),

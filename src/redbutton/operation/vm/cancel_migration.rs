@@ -134,7 +134,9 @@ fn obstacle(migration: &Migration, vmi: Option<&Vmi>) -> Option<String> {
 }
 
 fn impact(migration: &Migration, vmi: Option<&Vmi>) -> Vec<ImpactLine> {
-    let node = vmi.map(|vmi| vmi.node.as_str()).filter(|node| !node.is_empty());
+    let node = vmi
+        .map(|vmi| vmi.node.as_str())
+        .filter(|node| !node.is_empty());
     let text = format!(
         "migration {} is aborted, and the guest stays on {}, unless the migration completes first",
         migration.meta.name(),
@@ -189,9 +191,11 @@ impl Cancel {
         let is_open = migration.is_some_and(|migration| !migration.has_ended());
         let title = Kind::Vmi.at(&self.guest).short();
         let Some(found) = session.get(&path(Kind::Vmi, &self.guest)).await? else {
-            return Ok(if is_open {Progress::Running("is being deleted".into())} else {
-                    Progress::Done(with_state("has ended", &format!("{title} does not exist")))
-                });
+            return Ok(if is_open {
+                Progress::Running("is being deleted".into())
+            } else {
+                Progress::Done(with_state("has ended", &format!("{title} does not exist")))
+            });
         };
         let vmi = decode_vmi(&found);
         let now = |event: &str| with_state(event, &format!("{title} {}", vmi_state(&found)));

@@ -61,7 +61,7 @@ fn ways(inputs: &Inputs<'_>, object: &ObjectRef) -> Ways {
 
 fn step(inputs: &Inputs<'_>, object: &ObjectRef) -> Result<Step, String> {
     let inventory = inputs.inventory;
-let key = &object.key;
+    let key = &object.key;
     let vm = selected_vm(inventory, object)?;
     let vmi = vmi_at(inventory, key)?.filter(|vmi| !vmi.has_ended());
     let vmi = vmi.ok_or("it is not running")?;
@@ -104,7 +104,7 @@ fn impact(inputs: &Inputs<'_>, vm: &Vm) -> Vec<ImpactLine> {
     let apps = inputs.inventory.apps_managing(Kind::Vm.as_str(), &vm.meta);
     if let Some(app) = apps.first() {
         let object = Kind::Vm.at(&vm.meta.key);
-let drift = DEFINITION.spec.drift;
+        let drift = DEFINITION.spec.drift;
         lines.extend(of_drift(
             inputs.profile,
             app,
@@ -185,7 +185,7 @@ impl Procedure for ForceStop {
         Box::pin(async move {
             self.check_preconditions(session).await.map_err(not_sent)?;
             let title = &self.vm.target.title;
-let read = || self.progress(session);
+            let read = || self.progress(session);
             match self.stop(session).await {
                 Ok(()) => session.wait_for(title, TIMEOUT, read).await,
                 Err(RequestError::Lost(err)) => {

@@ -161,7 +161,7 @@ impl VmOperation {
         const VM: &str = "virtualmachines";
         const VMI: &str = "virtualmachineinstances";
         let target = vm.target();
-let found = vm.unchanged().await?;
+        let found = vm.unchanged().await?;
         let call = match self {
             Self::Start => subresource(target, VM, "start"),
             Self::Stop => match halt::calls(target, &found) {
@@ -227,7 +227,7 @@ impl KubeOperation for VmOperation {
 
     fn command(&self, words: &CommandWords<'_>) -> String {
         let kind = &words.kind;
-let place = &words.place;
+        let place = &words.place;
         match self {
             Self::Start => format!("virtctl start {place}"),
             Self::Stop => format!("virtctl stop {place}"),
@@ -337,7 +337,7 @@ async fn send_after_withdrawal(
 async fn wait_for_migration(vm: ObjectSession<'_>, response: &Value) -> Result<String, WaitResult> {
     let migration = request::created_object(Kind::Migration, response);
     let client = vm.client();
-let followed = vm.follow_created(&migration);
+    let followed = vm.follow_created(&migration);
     let vmi = &vm.target().object.key;
     let read = || async {
         match followed.read().await {

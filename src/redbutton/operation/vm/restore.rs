@@ -67,7 +67,7 @@ fn ways(inputs: &Inputs<'_>, object: &ObjectRef) -> Ways {
 /// Offers the snapshots of a VM, newest first.
 fn from_vm(inputs: &Inputs<'_>, object: &ObjectRef) -> Result<Ways, String> {
     let inventory = inputs.inventory;
-let key = &object.key;
+    let key = &object.key;
     let vm = selected_vm(inventory, object)?;
     let mut snapshots = match inventory.list_of(VM_SNAPSHOT, &key.namespace) {
         Lookup::Found(all) => all,
@@ -170,9 +170,9 @@ fn step(
     target: Target,
 ) -> Result<Step, String> {
     let inventory = inputs.inventory;
-let name = snapshot.meta.name().as_str();
+    let name = snapshot.meta.name().as_str();
     let status = &snapshot.body["status"];
-let is_deleted = snapshot.meta.deleting.is_some();
+    let is_deleted = snapshot.meta.deleting.is_some();
     if let Some(defect) = defect(status, is_deleted, vm.map(|vm| vm.meta.uid.as_str())) {
         return Err(format!("{VM_SNAPSHOT} {name} {defect}"));
     }
@@ -196,7 +196,7 @@ let is_deleted = snapshot.meta.deleting.is_some();
         }
     }
     let version = &snapshot.api_version;
-let namespace = &key.namespace;
+    let namespace = &key.namespace;
     let stem = Key::new(namespace, &format!("restore-{name}"));
     let restore = Restore {
         snapshot: Shown {
@@ -267,7 +267,11 @@ impl<'a> Contents<'a> {
         let volumes = self
             .spec
             .and_then(|spec| spec["template"]["spec"]["volumes"].as_array());
-        let is_excluded = |volume: &&Value| self.excluded.iter().any(|excluded| volume["name"] == *excluded);
+        let is_excluded = |volume: &&Value| {
+            self.excluded
+                .iter()
+                .any(|excluded| volume["name"] == *excluded)
+        };
         volumes.into_iter().flatten().filter(is_excluded)
     }
 
@@ -292,8 +296,12 @@ impl<'a> Contents<'a> {
     /// The objects that KubeVirt deletes. Where that is not known, they count as deleted.
     fn deleted_from(&self, inventory: &Inventory, vm: &Vm) -> Vec<ObjectRef> {
         let Key { namespace, name } = &vm.meta.key;
-        let templates = vm.data_volumes.iter().filter(|template| !self.keeps_template(template));
-        let data_volumes = templates.map(|template| Kind::DataVolume.at(&Key::new(namespace, template)));
+        let templates = vm
+            .data_volumes
+            .iter()
+            .filter(|template| !self.keeps_template(template));
+        let data_volumes =
+            templates.map(|template| Kind::DataVolume.at(&Key::new(namespace, template)));
         let mut volumes = self.included.iter().chain(&self.excluded);
         let has_state = volumes.any(|volume| volume.starts_with(STATE));
         let pvcs = inventory.claims.in_namespace(namespace);
@@ -339,14 +347,11 @@ impl<'a> Contents<'a> {
             }
         }
         if matches!(self.names, DiskNames::New) {
-for disk in self
-            .included
-            .iter()
-        {
-            let text = format!("disk {disk} of {name} becomes a new PVC, restore-UID-{disk}");
-            add(ImpactLevel::Plain, text);
+            for disk in self.included.iter() {
+                let text = format!("disk {disk} of {name} becomes a new PVC, restore-UID-{disk}");
+                add(ImpactLevel::Plain, text);
+            }
         }
-}
         if exists && !self.included.is_empty() {
             let text = "the new PVCs belong to their VM, and are deleted with it";
             add(ImpactLevel::Plain, text.into());

@@ -43,7 +43,7 @@ impl Restore {
     async fn check_preconditions(&self, session: &Session<'_>) -> Result<(), DryRun> {
         let refuse = |reason: String| Err(DryRun::Refused(reason));
         let key = &self.key;
-let snapshot = self.snapshot.check(session).await?;
+        let snapshot = self.snapshot.check(session).await?;
         let is_deleted = snapshot["metadata"]["deletionTimestamp"].is_string();
         let uid = self.vm.as_ref().map(|vm| vm.meta.uid.as_str());
         if let Some(defect) = defect(&snapshot["status"], is_deleted, uid) {
@@ -93,7 +93,7 @@ let snapshot = self.snapshot.check(session).await?;
             return failed(format!("But VM {} does not exist", self.key));
         };
         let vm = decode_vm(&vm);
-let mut unbound = Vec::new();
+        let mut unbound = Vec::new();
         for disk in items(&restore["status"]["restores"]) {
             let key = Key::new(&self.key.namespace, text(&disk["persistentVolumeClaim"]));
             let is_used = vm

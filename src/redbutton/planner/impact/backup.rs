@@ -61,7 +61,7 @@ pub(super) fn of_coverage(
     });
     if let Some(newest) = newer {
         let name = newest.meta.name();
-let phase = phase(newest);
+        let phase = phase(newest);
         plan.impact.push(
             ImpactLine::new(
                 ImpactLevel::Caution,
@@ -92,7 +92,7 @@ fn with_first_view(
     backup: &Coverage,
 ) -> ImpactLine {
     let subject = subject(plan.operation, pvc);
-let name = short_name(cx, pvc);
+    let name = short_name(cx, pvc);
     let state = match backup.status {
         BackupStatus::None => "no backup",
         BackupStatus::Likely | BackupStatus::Unknown => "no proven backup",

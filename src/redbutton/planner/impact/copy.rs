@@ -16,8 +16,8 @@ pub(super) fn of(plan: &mut OperationPlan, cx: &ImpactContext<'_>, pvc: &Claim, 
         return;
     };
     let prefix = prefix(plan.operation, pvc);
-let lifetime = history.lifetime;
-let restore = history.restore;
+    let lifetime = history.lifetime;
+    let restore = history.restore;
     let text = format!("{prefix}the copy was {lifetime}; later writes are lost; {restore}");
     plan.add_detail(text);
     for warning in history.warnings {

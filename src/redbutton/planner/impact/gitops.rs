@@ -46,7 +46,7 @@ pub(super) fn of_git(plan: &mut OperationPlan, cx: &ImpactContext<'_>, kind: &st
     let Some(app) = app else {
         return;
     };
-if cx.inventory.apps_managing(kind, meta).is_empty() {
+    if cx.inventory.apps_managing(kind, meta).is_empty() {
         return;
     }
     let object = ObjectRef::new(kind, &meta.key.namespace, &meta.key.name);
@@ -61,7 +61,9 @@ if cx.inventory.apps_managing(kind, meta).is_empty() {
             .push(managed_by(app.meta.name(), ImpactLevel::Caution, reaction));
     }
     let is_drift = !keeps_run_strategy(plan.operation, cx, kind, meta);
-    let is_unbound = |predicted: &Predicted| predicted.object == object && predicted.result == Prediction::Unbound;
+    let is_unbound = |predicted: &Predicted| {
+        predicted.object == object && predicted.result == Prediction::Unbound
+    };
     let drift = if plan.predictions().iter().any(is_unbound) {
         Drift::DELETED
     } else if is_drift {
@@ -70,10 +72,14 @@ if cx.inventory.apps_managing(kind, meta).is_empty() {
         Drift::None
     };
     if plan.operation.deletes_target() {
-        plan.undo = Some(if self_heals(app) {"wait for Argo CD, which takes up to 3 minutes".into()} else {format!(
+        plan.undo = Some(if self_heals(app) {
+            "wait for Argo CD, which takes up to 3 minutes".into()
+        } else {
+            format!(
                 "sync Argo CD app {}, which creates it again",
                 app.meta.name()
-            )});
+            )
+        });
     }
     if is_drift && self_heals(app) {
         plan.details

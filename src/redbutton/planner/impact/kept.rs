@@ -116,8 +116,9 @@ pub(super) fn will_be_kept(plan: &mut OperationPlan, inventory: &Inventory, pv: 
 
 /// Notes whether keeping would spare a PVC the override.
 pub(super) fn offer_for(plan: &mut OperationPlan, inventory: &Inventory, pvc: &Claim) {
-    let is_unsaved =
-        |deleted: &DeletedPvc| deleted.pvc == pvc.meta.key && deleted.is_unsaved() && !deleted.by.ignores_keeping();
+    let is_unsaved = |deleted: &DeletedPvc| {
+        deleted.pvc == pvc.meta.key && deleted.is_unsaved() && !deleted.by.ignores_keeping()
+    };
     let is_unsaved = plan.deleted_pvcs().any(is_unsaved);
     let pv = inventory.volumes.find("", &pvc.volume);
     if is_being_deleted(inventory, pvc) {
@@ -163,7 +164,7 @@ pub(super) fn of_staying(
     data: &str,
 ) -> bool {
     let subject = subject(plan.operation, pvc);
-let key = &pvc.meta.key;
+    let key = &pvc.meta.key;
     let exposure = exposure_in(plan, cx.inventory, pvc);
     let (line, list, several) = match exposure {
         Exposure::Kept => (
@@ -295,8 +296,10 @@ fn temporary_line(
 pub(super) fn of_left_alone(plan: &mut OperationPlan, cx: &ImpactContext<'_>, pvc: &Claim) -> bool {
     let inventory = cx.inventory;
     let pv = inventory.volumes.find("", &pvc.volume);
-    if plan.certainty <= Certainty::Known || !is_protecting(inventory) { return false; }
-let reason = pv
+    if plan.certainty <= Certainty::Known || !is_protecting(inventory) {
+        return false;
+    }
+    let reason = pv
         .filter(|pv| exposure_of(inventory, pv, plan.certainty) == Exposure::Exposed)
         .and_then(|pv| why_left_alone(pv, pvc, &inventory.keeping().exclusions));
     let Some(reason) = reason else { return false };
@@ -335,7 +338,7 @@ pub(super) fn of_retain_removed(
             && will_be_kept(plan, cx.inventory, pv)
         {
             let name = pv.meta.name();
-let key = &pvc.meta.key;
+            let key = &pvc.meta.key;
             let text = format!("without Retain on PV {name}, its data is deleted with PVC {key}");
             plan.add_impact(ImpactLevel::Loss, text);
             of_backup(plan, cx, pvc, DataAtRisk::Lost);
@@ -349,8 +352,8 @@ pub(super) fn of_claim_ref_removed(plan: &mut OperationPlan, pvs: &[&Arc<Volume>
     for pv in pvs {
         let Some((pvc, _)) = &pv.claim else { continue };
         let name = pv.meta.name();
-let class = &pv.class;
-let used = describe_use(pv);
+        let class = &pv.class;
+        let used = describe_use(pv);
         plan.require_override(DataAtRisk::Lost);
         let text = format!(
             "PV {name} holds the data of PVC {pvc} ({used}). Without that claimRef, any new PVC of the class \"{class}\" can take the volume and write to it"
@@ -394,7 +397,9 @@ pub(super) fn name_spared(plan: &mut OperationPlan, may_take_retain: bool) {
             "because the guard refuses that without Retain",
         ),
     ] {
-        let spared = plan.spared_pvcs().filter(|spared| spared.exposure == exposure);
+        let spared = plan
+            .spared_pvcs()
+            .filter(|spared| spared.exposure == exposure);
         let keys: Vec<String> = spared.map(|spared| spared.pvc.to_string()).collect();
         if !keys.is_empty() {
             let text = format!(

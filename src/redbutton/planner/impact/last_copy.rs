@@ -20,7 +20,7 @@ pub(in crate::redbutton::planner) fn of(plan: &mut OperationPlan, cx: &ImpactCon
     };
     for lost in cx.backups.lost_with(&|object| cx.deletion.includes(object)) {
         let volume = &lost.volume;
-let copies = lost.copies.join(", ");
+        let copies = lost.copies.join(", ");
         let deleted = plan
             .deleted_pvcs()
             .find(|deleted| lost.pvc.as_ref() == Some(&deleted.pvc))

@@ -47,7 +47,13 @@ pub(in crate::redbutton) fn of_free_capacity(
     };
     let is_target = |node: &NodeCapacity| cx.targets.iter().any(|key| key.name == node.node);
     let before = free(&|node| !node.cordoned);
-    let after = free(&|node| if is_target(node) {uncordons} else {!node.cordoned});
+    let after = free(&|node| {
+        if is_target(node) {
+            uncordons
+        } else {
+            !node.cordoned
+        }
+    });
     let drained = cx.targets.iter().filter(|_| drains);
     let moved: (Quantity, Quantity) = drained
         .flat_map(|key| running_on(cx, &key.name))
@@ -60,7 +66,8 @@ pub(in crate::redbutton) fn of_free_capacity(
         |(cpu, memory): (Quantity, Quantity)| format!("{} CPU and {}", cores(cpu), memory.bytes());
     let (free_cpu, free_memory) = after;
     let (moved_cpu, moved_memory) = moved;
-    let is_insufficient = free_cpu - moved_cpu < Quantity::ZERO || free_memory - moved_memory < Quantity::ZERO;
+    let is_insufficient =
+        free_cpu - moved_cpu < Quantity::ZERO || free_memory - moved_memory < Quantity::ZERO;
     let weight = if is_insufficient {
         ImpactLevel::Caution
     } else {
@@ -148,7 +155,7 @@ pub(in crate::redbutton) fn of_drain(
             .position(|vm| vm.pod.as_ref() == Some(&pod.meta.key))
     };
     let mut has_unmanaged_pod = false;
-let mut has_empty_dir = false;
+    let mut has_empty_dir = false;
     let mut impacts = Vec::with_capacity(evicted.len());
     let mut rows = Vec::with_capacity(evicted.len());
     for pod in &evicted {

@@ -194,7 +194,7 @@ impl<'a> Deletion<'a> {
     /// The garbage collector deletes an object once none of its owners is left.
     fn by_owners(&self, meta: &Meta) -> Option<Cause> {
         let mut cause = None;
-let mut unread = None;
+        let mut unread = None;
         for owner in meta.owners.iter() {
             match self.owner_state(owner, meta.namespace()) {
                 OwnerState::Stays => return None,

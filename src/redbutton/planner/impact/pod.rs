@@ -36,7 +36,9 @@ pub(in crate::redbutton) fn of_pod(plan: &mut OperationPlan, cx: &ImpactContext<
         forecast
     });
     let results = stopping::of_pod(plan, cx, pod, forecast);
-    let is_replaced = results.iter().any(|predicted| predicted.result.expects_new_pod());
+    let is_replaced = results
+        .iter()
+        .any(|predicted| predicted.result.expects_new_pod());
     for Predicted { object, result } in results {
         plan.predict(object, result);
     }
@@ -101,7 +103,10 @@ fn lost_endpoints(cx: &ImpactContext<'_>, pod: &Pod, is_replaced: bool) -> Optio
     };
     if others().any(|other| is_sibling(&other)) {
         // a batch can span several workloads, so the line names the owner
-let owner_suffix = match pod.meta.controller() { Some(owner) if services.is_empty() => format!(" of {}", owner.name), _ => String::new(), };
+        let owner_suffix = match pod.meta.controller() {
+            Some(owner) if services.is_empty() => format!(" of {}", owner.name),
+            _ => String::new(),
+        };
         let until = if is_replaced {
             "until new ones are up"
         } else {
@@ -125,13 +130,13 @@ fn of_budgets(plan: &mut OperationPlan, cx: &ImpactContext<'_>, pod: &Pod) {
     for budget in budgets(cx, pod.meta.namespace(), &pod.meta.labels) {
         let name = &budget.meta.key.name;
         let allowed = allowed_evictions(budget);
-let removed = removed_pod_count(cx, budget);
+        let removed = removed_pod_count(cx, budget);
         if allowed >= removed {
             continue;
         }
         let mut text = if allowed == 0 {
             let healthy = budget.healthy;
-let expected = budget.expected;
+            let expected = budget.expected;
             format!("PDB {name} allows no disruption now ({healthy} of {expected} are healthy)")
         } else {
             format!("PDB {name} allows {allowed} of these {removed} pods to be evicted at a time")

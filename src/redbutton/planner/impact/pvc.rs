@@ -53,14 +53,14 @@ pub(super) fn of_data(plan: &mut OperationPlan, cx: &ImpactContext<'_>, claim: &
         return;
     }
     let prefix = prefix(plan.operation, claim);
-let size = claim.capacity.bytes();
-let used = used(plan, cx, claim);
+    let size = claim.capacity.bytes();
+    let used = used(plan, cx, claim);
     let data = format!("{prefix}{size}{used} on {}", claim.volume);
     if kept::of_staying(plan, cx, claim, &data) {
         return;
     }
     let subject = subject(plan.operation, claim);
-let name = short_name(cx, claim);
+    let name = short_name(cx, claim);
     let amount = used_space(cx, claim).unwrap_or_else(|| format!("up to {size}"));
     let (line, several) = match cx.inventory.volumes.find("", &claim.volume) {
         Some(pv) if !pv.reclaim.is_empty() => {
@@ -301,7 +301,7 @@ fn of_free_space(
     let amount = |bytes: u64| Quantity::whole(i64::try_from(bytes).unwrap_or(i64::MAX));
     let free = amount(total.saturating_sub(used));
     let name = &class.class;
-let total_text = amount(total).bytes();
+    let total_text = amount(total).bytes();
     let text = format!(
         "StorageClass {name} has {} of {total_text} free",
         free.bytes()

@@ -191,8 +191,9 @@ fn of_joint_deletion(plan: &mut OperationPlan, cx: &ImpactContext<'_>, objects: 
     });
     let is_lost = |key: &Key| deletion.includes_snapshot(key);
     let saved = plan.deleted_pvcs();
-    let saved =
-        saved.filter(|deleted| deleted.data == DataAtRisk::Lost && deleted.backup.status == BackupStatus::Proven);
+    let saved = saved.filter(|deleted| {
+        deleted.data == DataAtRisk::Lost && deleted.backup.status == BackupStatus::Proven
+    });
     for pvc in saved.filter_map(|deleted| cx.inventory.claims.get(&deleted.pvc)) {
         let backup = cx.backups.check_after(pvc, &is_lost);
         if backup.status != BackupStatus::Proven {
@@ -399,14 +400,16 @@ pub(crate) fn app_set_of(app: &App) -> Option<ObjectRef> {
 /// Adds the data of Applications, and of those that they define at any depth.
 fn of_app_trees<'a>(plan: &mut OperationPlan, cx: &ImpactContext<'a>, mut apps: Vec<&'a App>) {
     let mut seen = BTreeSet::new();
-let mut reached = Vec::new();
+    let mut reached = Vec::new();
     while let Some(app) = apps.pop() {
         if !seen.insert(&app.meta.key) {
             continue;
         }
         reached.push(app);
         let defining = app.resources.iter();
-        for resource in defining.filter(|resource| matches!(&*resource.kind, "Application" | APP_SET)) {
+        for resource in
+            defining.filter(|resource| matches!(&*resource.kind, "Application" | APP_SET))
+        {
             let all = cx.inventory.apps.iter().map(|child| &**child);
             apps.extend(all.filter(|child| match &*resource.kind {
                 APP_SET => app_set_of(child).is_some_and(|set| set.key.name == resource.name),
@@ -420,7 +423,7 @@ let mut reached = Vec::new();
 /// Adds the data of the Applications that `is_reached` selects among all.
 fn of_any_app(plan: &mut OperationPlan, cx: &ImpactContext<'_>, is_reached: impl Fn(&App) -> bool) {
     let apps = &cx.inventory.apps;
-let freshness = cx.inventory.freshness(Kind::App);
+    let freshness = cx.inventory.freshness(Kind::App);
     let is_listed = freshness.is_complete() || matches!(freshness, Freshness::NotInstalled);
     if !is_listed && apps.iter().all(|app| app.via != AppVia::Api) {
         cascade::of_unread(plan, "not all Argo CD Applications were read");
@@ -440,7 +443,8 @@ fn of_app_sets(plan: &mut OperationPlan, cx: &ImpactContext<'_>, names: &[String
 fn of_push(plan: &mut OperationPlan, cx: &ImpactContext<'_>) {
     let may_move = |source: &AppSource| {
         let revision = &source.revision;
-        let is_commit = revision.len() >= 40 && revision.bytes().all(|byte| byte.is_ascii_hexdigit());
+        let is_commit =
+            revision.len() >= 40 && revision.bytes().all(|byte| byte.is_ascii_hexdigit());
         source.chart.is_empty() && !is_commit
     };
     of_any_app(plan, cx, |app| {
@@ -539,7 +543,7 @@ fn of_reclaim_policy(plan: &mut OperationPlan, cx: &ImpactContext<'_>, arguments
     }
     for pv in named_or_all(cx.inventory.volumes.iter(), |pv| &pv.meta, arguments) {
         let name = pv.meta.name();
-let phase = &*pv.phase;
+        let phase = &*pv.phase;
         let Some((pvc, _)) = &pv.claim else { continue };
         if matches!(phase, "Bound" | "Available") {
             if is_named(name, arguments) {

@@ -71,8 +71,8 @@ fn named(users: &[Object], is_wanted: impl Fn(&Object) -> bool) -> Vec<String> {
 /// Adds the pods and the pod templates that use a ConfigMap, a Secret or a ServiceAccount.
 fn of_pods(plan: &mut OperationPlan, cx: &ImpactContext<'_>, used: &ObjectRef, users: &[Object]) {
     let inventory = cx.inventory;
-let kind = used.kind.as_str();
-let key = &used.key;
+    let kind = used.kind.as_str();
+    let key = &used.key;
     let pods = users.iter().filter_map(|user| match user {
         Object::Pod(pod) if !pod.is_finished() => {
             Some((need(&pod.spec, used)?, pod.meta.name().to_string()))

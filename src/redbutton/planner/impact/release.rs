@@ -162,8 +162,10 @@ struct Owners {
 impl Owners {
     fn of(inventory: &Inventory, meta: &Meta, depth: usize) -> Self {
         let mut all = Self::default();
-        if depth >= MAX_OWNER_DEPTH { return all; }
-for owner in meta.owners.iter() {
+        if depth >= MAX_OWNER_DEPTH {
+            return all;
+        }
+        for owner in meta.owners.iter() {
             let kind = inventory.kind_in_group(&owner.kind, group_of(&owner.api_version));
             all.has_custom |= Kind::parse(&kind).is_none_or(|kind| !kind.resource().builtin);
             let mut places = [&**meta.namespace(), ""].into_iter();

@@ -144,7 +144,7 @@ fn of_claims(plan: &mut OperationPlan, cx: &ImpactContext<'_>, set: &Workload, r
         super::kept::of_unlisted(plan, cx.inventory, "PVCs were not read");
     }
     let before = set.ordinals(set.desired.max(set.current));
-let after = set.ordinals(replicas);
+    let after = set.ordinals(replicas);
     let is_removed = |ordinal: i32| before.contains(&ordinal) && !after.contains(&ordinal);
     let pvcs = cx.inventory.claims.in_namespace(set.meta.namespace());
     for pvc in pvcs.filter(|pvc| set.number_of_claim(pvc.meta.name()).is_some_and(is_removed)) {
@@ -158,7 +158,7 @@ fn of_added_pods(plan: &mut OperationPlan, cx: &ImpactContext<'_>, workload: &Wo
         return plan.add_impact(ImpactLevel::Caution, format!("a new pod {blocker}"));
     }
     let cpu = workload.template.request("cpu").times(i64::from(more));
-let memory = workload.template.request("memory").times(i64::from(more));
+    let memory = workload.template.request("memory").times(i64::from(more));
     let nodes = capacity::nodes(cx.inventory, cx.profile);
     let cluster = capacity::cluster(cx.inventory, cx.profile, &nodes);
     plan.add_detail(format!(
@@ -186,17 +186,21 @@ let memory = workload.template.request("memory").times(i64::from(more));
 /// Adds the impact of suspending or resuming a CronJob.
 pub(in crate::redbutton) fn of_suspension(plan: &mut OperationPlan, job: &CronJob, suspends: bool) {
     let schedule = &job.schedule;
-    let (weight, text, common) = if suspends {(
+    let (weight, text, common) = if suspends {
+        (
             ImpactLevel::Caution,
             format!("it does not run on its schedule ({schedule}) until it is resumed"),
             "do not run on their schedules until they are resumed",
-        )} else {(
+        )
+    } else {
+        (
             ImpactLevel::Plain,
             format!(
                 "it runs on its schedule ({schedule}) again; a recently missed run may start at once"
             ),
             "run on their schedules again; recently missed runs may start at once",
-        )};
+        )
+    };
     plan.impact
         .push(ImpactLine::new(weight, text).with_plural(common));
 
@@ -227,7 +231,7 @@ pub(in crate::redbutton) fn of_manual_run(
     // `status.active` lacks the Jobs that were started by hand
     let is_active = |job: &Job| {
         let owner = job.meta.controller();
-let conditions = job.conditions.as_slice();
+        let conditions = job.conditions.as_slice();
         owner.is_some_and(|owner| owner.uid == cron_job.meta.uid)
             && !conditions.holds("Complete")
             && !conditions.holds("Failed")

@@ -132,7 +132,13 @@ impl OperationPlan {
             }
         }
         // a selector may match other objects by now
-if self.selects_again() { kinds.extend(self.targets.iter().map(|target| target.object.kind.as_str())); }
+        if self.selects_again() {
+            kinds.extend(
+                self.targets
+                    .iter()
+                    .map(|target| target.object.kind.as_str()),
+            );
+        }
         for namespace in self.namespaces() {
             basis.lists.extend(
                 kinds
@@ -183,7 +189,10 @@ if self.selects_again() { kinds.extend(self.targets.iter().map(|target| target.o
             .iter()
             .map(|target| target.object.key.namespace.as_str())
             .collect();
-        let is_wide = self.targets.iter().any(|target| reaches_further(&target.object))
+        let is_wide = self
+            .targets
+            .iter()
+            .any(|target| reaches_further(&target.object))
             || self.premises.has_all_namespaces;
         if is_wide || own.len() > MAX_NAMESPACES {
             [""].into()
@@ -214,5 +223,8 @@ fn lists(inventory: &Inventory, name: &str, namespace: &str) -> Vec<(Text, Text)
         }
         _ => vec![namespace.into()],
     };
-    namespaces.into_iter().map(|namespace| (name.into(), namespace)).collect()
+    namespaces
+        .into_iter()
+        .map(|namespace| (name.into(), namespace))
+        .collect()
 }

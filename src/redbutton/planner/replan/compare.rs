@@ -136,7 +136,7 @@ impl OperationPlan {
 
 fn is_edited(shown: &Object, current: &Object) -> bool {
     let old = shown.meta();
-let new = current.meta();
+    let new = current.meta();
     if old.resource_version == new.resource_version {
         return false;
     }

@@ -106,7 +106,9 @@ impl OperationPlan {
     pub(crate) fn plan_again(&self, inputs: &PlanInputs) -> Result<Self, NotPlanned> {
         let mut plan = if self.is_checked_by_executor() {
             self.clone()
-        } else if self.selects_again() && let Some(line) = self.commands.first() {
+        } else if self.selects_again()
+            && let Some(line) = self.commands.first()
+        {
             let assessment = assess(&judge_line(line, &Registry::default()), inputs);
             assessment
                 .plan()
@@ -182,7 +184,9 @@ impl OperationPlan {
             Some((found, preview.unwrap_or_default()))
         });
         let (found, previews): (Vec<Object>, Vec<Preview>) = current.unzip();
-        if found.first().is_none() && let Some(target) = self.targets.first() {
+        if found.first().is_none()
+            && let Some(target) = self.targets.first()
+        {
             return Err(NotPlanned::Gone(target.title.clone()));
         }
         let impossible = |refusal: Refusal| NotPlanned::Impossible(refusal.to_string());

@@ -96,7 +96,7 @@ fn probe(text: &str) -> Value {
 
 fn variable(entry: Entry<'_>) -> Value {
     let name = entry.key;
-let value = entry.value;
+    let value = entry.value;
     if let Some(key) = between(value, "<set to the key '", "'") {
         let (field, source) = match between(value, " in secret '", "'") {
             Some(secret) => ("secretKeyRef", Some(secret)),

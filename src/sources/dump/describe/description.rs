@@ -237,7 +237,11 @@ impl Description {
         let started = self.root().get("Start Time").and_then(date);
         let is_pending = self.root().get("Status") == Some("Pending");
         let oldest = self.rows().filter_map(|row| row.first).max();
-if is_pending { started.or(ago(now, oldest)) } else { started }
+        if is_pending {
+            started.or(ago(now, oldest))
+        } else {
+            started
+        }
     }
 }
 

@@ -29,8 +29,8 @@ impl PastedEvent {
     pub(crate) fn manifest(&self, nth: usize, now: Time, default_namespace: Option<&str>) -> Value {
         let is_namespaced = Kind::parse(&self.kind).is_none_or(|kind| kind.resource().namespaced);
         let namespace = self.namespace.as_deref().or(default_namespace);
-let namespace = if is_namespaced { namespace } else { None };
-let meta = json!({"name": self.name, "namespace": namespace});
+        let namespace = if is_namespaced { namespace } else { None };
+        let meta = json!({"name": self.name, "namespace": namespace});
         let mut manifest =
             self.row
                 .manifest(&json!({"kind": self.kind, "metadata": meta}), nth, now);
@@ -47,7 +47,7 @@ pub(crate) fn is_heading(line: &str) -> bool {
 /// Returns the rows of all tables in a text. The headings may be missing, as after `grep`.
 pub(crate) fn tables(text: &str) -> Vec<PastedEvent> {
     let mut all = Vec::new();
-let mut selected = None;
+    let mut selected = None;
     for line in text.lines().filter_map(paste::line) {
         if let Some(mut event) = table_row(&line.text) {
             event.namespace = event.namespace.or_else(|| selected.clone());

@@ -108,7 +108,7 @@ impl Row {
     /// The manifest of the `nth` event about an object.
     pub(super) fn manifest(&self, about: &Value, nth: usize, now: Time) -> Value {
         let kind = &about["kind"];
-let meta = &about["metadata"];
+        let meta = &about["metadata"];
         let name = format!(
             "{}.{}.{nth:05}",
             meta["name"].as_str().unwrap_or_default(),

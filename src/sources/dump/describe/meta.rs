@@ -87,7 +87,7 @@ pub(super) fn selector(text: &str) -> Value {
         character == ',' && !in_list
     });
     let mut labels = Map::new();
-let mut expressions = Vec::new();
+    let mut expressions = Vec::new();
     for term in terms {
         match term.split_once('=') {
             Some((key, value)) => drop(labels.insert(key.into(), value.into())),
@@ -120,9 +120,9 @@ pub(super) fn conditions(object: Entry<'_>) -> Vec<Value> {
     rows.filter_map(|row| {
         let mut rest = row.text.as_str();
         let kind = take_word(&mut rest);
-let status = take_word(&mut rest);
+        let status = take_word(&mut rest);
         let probed = take_date(&mut rest);
-let changed = take_date(&mut rest);
+        let changed = take_date(&mut rest);
         // A message may follow an empty reason, which is one word in a column of its own.
         let has_reason = rest
             .split_once(' ')

@@ -65,8 +65,10 @@ pub(super) fn endpoint_slice(service: Entry<'_>) -> Option<Value> {
         endpoints.map(|address| json!({"addresses": [address], "conditions": {"ready": true}}));
     let served = ports(service).into_iter().zip(&lines);
     let served = served.filter(|(_, line)| line.items().next().is_some());
-    if lines.is_empty() { return None; }
-let name = service.get("Name")?;
+    if lines.is_empty() {
+        return None;
+    }
+    let name = service.get("Name")?;
     Some(json!({
         "apiVersion": "discovery.k8s.io/v1",
         "kind": "EndpointSlice",

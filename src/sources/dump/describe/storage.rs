@@ -11,7 +11,7 @@ use super::{
 pub(super) fn volume_source(source: Entry<'_>) -> Value {
     let get = |key| source.get(key);
     let optional = source.flag("Optional");
-let read_only = source.flag("ReadOnly");
+    let read_only = source.flag("ReadOnly");
     match source
         .child("Type")
         .value

@@ -56,7 +56,11 @@ struct Damaged(#[source] io::Error);
 /// Marks an error as one of a decoder, unless it is marked already.
 fn damaged(err: impl Into<io::Error>) -> io::Error {
     let err = err.into();
-    if err.get_ref().is_some_and(|inner| inner.is::<Damaged>()) {err} else {io::Error::other(Damaged(err))}
+    if err.get_ref().is_some_and(|inner| inner.is::<Damaged>()) {
+        err
+    } else {
+        io::Error::other(Damaged(err))
+    }
 }
 
 /// A decoder whose errors say that the archive is damaged.
@@ -114,7 +118,7 @@ impl Walk<'_> {
         layers: usize,
     ) -> io::Result<()> {
         let meter = self.meter;
-let layers = layers + 1;
+        let layers = layers + 1;
         meter.check_layers(layers)?;
         let mut reader = BufReader::new(reader);
         let decoder: Box<dyn Read + '_> = match format {
@@ -159,9 +163,11 @@ let layers = layers + 1;
             }
             let size = Some(entry.size());
             let read = if kind.is_gnu_sparse() {
-                    let meter = self.meter;
-                    self.stream(&file, &mut meter.unpacked(&mut entry), size, layers)
-                } else {self.stream(&file, &mut entry, size, layers)};
+                let meter = self.meter;
+                self.stream(&file, &mut meter.unpacked(&mut entry), size, layers)
+            } else {
+                self.stream(&file, &mut entry, size, layers)
+            };
             match read {
                 Err(err) if self.meter.has_refused() => return Err(err),
                 read => failed = read.err().map(|err| (file, err)),

@@ -114,7 +114,11 @@ impl<'a> Meter<'a> {
 
     pub(super) fn count_file(&self) -> io::Result<()> {
         self.progress.files.fetch_add(1, Relaxed);
-        if self.is_full() {self.refuse(Limit::Files)} else {Ok(())}
+        if self.is_full() {
+            self.refuse(Limit::Files)
+        } else {
+            Ok(())
+        }
     }
 
     pub(super) fn count_bytes(&self, bytes: u64) {
@@ -122,7 +126,11 @@ impl<'a> Meter<'a> {
     }
 
     pub(super) fn check_layers(&self, layers: usize) -> io::Result<()> {
-        if layers > MAX_LAYERS {self.refuse(Limit::Layers)} else {Ok(())}
+        if layers > MAX_LAYERS {
+            self.refuse(Limit::Layers)
+        } else {
+            Ok(())
+        }
     }
 
     /// Refuses a size that an archive announces, before any time is spent on unpacking it.

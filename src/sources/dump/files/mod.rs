@@ -69,7 +69,11 @@ impl DumpError {
         let is_dump = |file: &str| shown(path).file_name().is_some_and(|name| name == file);
         let mut reasons = vec!["contains no Kubernetes objects".to_owned()];
         for Skipped { file, why } in skipped.iter().take(LISTED) {
-            reasons.push(if is_dump(file) {why.clone()} else {format!("{file}: {why}")});
+            reasons.push(if is_dump(file) {
+                why.clone()
+            } else {
+                format!("{file}: {why}")
+            });
         }
         if skipped.len() > LISTED {
             reasons.push(format!("and {} more", skipped.len() - LISTED));
@@ -166,7 +170,7 @@ impl Walk<'_> {
             return Ok(());
         }
         let mut path = entry.path();
-let mut kind = entry.file_type()?;
+        let mut kind = entry.file_type()?;
         if kind.is_symlink() {
             path = path.canonicalize().map_err(|err| {
                 io::Error::new(err.kind(), format!("the link cannot be followed: {err}"))
@@ -192,7 +196,7 @@ let mut kind = entry.file_type()?;
     /// Reads a regular file. Unlike a stream, it can be read in parallel and from its end.
     fn file(&mut self, origin: &Origin, mut file: File) -> io::Result<()> {
         let meter = self.meter;
-let size = file.metadata()?.len();
+        let size = file.metadata()?.len();
         // On macOS, all handles of a spool share one position.
         file.rewind()?;
         let head = body::head(&mut file)?;
@@ -211,7 +215,11 @@ let size = file.metadata()?.len();
             meter.count_bytes(size - from);
             self.sink.log(key, &tail);
         } else if is_wanted(origin, &head, Some(size))? {
-            let body = if body::is_whole(&head) {head} else {body::of_file(&file, size, MAX_FILE_BYTES)?};
+            let body = if body::is_whole(&head) {
+                head
+            } else {
+                body::of_file(&file, size, MAX_FILE_BYTES)?
+            };
             meter.count_bytes(size);
             self.sink.file(origin.clone(), body);
         }
@@ -270,7 +278,11 @@ fn is_wanted(origin: &Origin, head: &[u8], size: Option<u64>) -> io::Result<bool
     } else if size.is_some_and(|size| size > MAX_FILE_BYTES) {
         Err(limits::too_large(size, MAX_FILE_BYTES))
     } else {
-        Err(io::Error::other(if is_text {"not an archive; expected tar, zip, gzip, xz or zstd"} else {"binary data; expected text or a tar, zip, gzip, xz or zstd archive"}))
+        Err(io::Error::other(if is_text {
+            "not an archive; expected tar, zip, gzip, xz or zstd"
+        } else {
+            "binary data; expected text or a tar, zip, gzip, xz or zstd archive"
+        }))
     }
 }
 

@@ -26,7 +26,11 @@ pub(crate) fn is_stdin(path: &Path) -> bool {
 
 /// Returns the name of a dump for messages.
 pub(crate) fn shown(path: &Path) -> &Path {
-    if is_stdin(path) || path.starts_with(OPEN_FILES) {Path::new("standard input")} else {path}
+    if is_stdin(path) || path.starts_with(OPEN_FILES) {
+        Path::new("standard input")
+    } else {
+        path
+    }
 }
 
 /// A copy of piped input. The file has no name on disk, so no other user can open it, and it is gone
@@ -56,8 +60,16 @@ impl Spool {
         let limit = Format::of(&head).map_or(MAX_FILE_BYTES, |_| MAX_ARCHIVE_BYTES);
         file.write_all(&head)?;
         // On a terminal, another read would wait for a second Ctrl-D.
-        let rest = if body::is_whole(&head) {0} else {io::copy(&mut source.take(limit), &mut file)?};
-        if rest + head.len() as u64 > limit {Err(too_large(None, limit))} else {Ok(Self(file))}
+        let rest = if body::is_whole(&head) {
+            0
+        } else {
+            io::copy(&mut source.take(limit), &mut file)?
+        };
+        if rest + head.len() as u64 > limit {
+            Err(too_large(None, limit))
+        } else {
+            Ok(Self(file))
+        }
     }
 
     /// Returns a path that opens the copy for as long as it lives.

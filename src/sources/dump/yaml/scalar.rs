@@ -67,7 +67,7 @@ pub(super) fn key(line: &str) -> Option<Key<'_>> {
 /// needs no escaping in JSON.
 fn plain_end(line: &str) -> (usize, bool) {
     let bytes = line.as_bytes();
-let mut is_bare = true;
+    let mut is_bare = true;
     for (at, byte) in bytes.iter().enumerate() {
         match byte {
             _ if ORDINARY[usize::from(*byte)] => {}
@@ -238,7 +238,9 @@ impl Cursor<'_> {
     fn plain(&mut self, outer: usize) -> Option<()> {
         let first = self.line;
         let is_bare = plain_line(first)?;
-if !is_plain(first) { return None; }
+        if !is_plain(first) {
+            return None;
+        }
         self.advance();
         if self.indent <= outer {
             return typed(first, is_bare, &mut self.json);

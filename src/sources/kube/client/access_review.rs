@@ -133,7 +133,8 @@ impl Rules {
         let covers = |pattern: &str, name: &str| pattern == "*" || pattern == name;
         let mut listable = self.listable.iter();
         !self.is_incomplete
-            && !listable.any(|(groups, resources)| covers(groups, group) && covers(resources, plural))
+            && !listable
+                .any(|(groups, resources)| covers(groups, group) && covers(resources, plural))
     }
 }
 

@@ -125,7 +125,7 @@ mod tests {
             (true, ReadError::Gone, 1),
         ] {
             let connections = Connections::default();
-let sent = Cell::new(0);
+            let sent = Cell::new(0);
             let read = || async {
                 sent.set(sent.get() + 1);
                 if closes {

@@ -178,7 +178,7 @@ fn record_prefix(served: &mut Served, group: &str, version: &str, plural: &str) 
     if group.is_empty() {
         return;
     }
-let Some(kind) = found.copied() else {
+    let Some(kind) = found.copied() else {
         return;
     };
     let wanted = kind.resource().version;

@@ -111,7 +111,8 @@ impl Credential {
     /// Makes these the credentials of `user`.
     pub(super) fn apply(self, user: &mut AuthInfo) {
         user.token = self.token.map(Into::into);
-        if let Some(certificate) = self.client_certificate_data && let Some(key) = self.client_key_data
+        if let Some(certificate) = self.client_certificate_data
+            && let Some(key) = self.client_key_data
         {
             user.client_certificate_data = Some(STANDARD.encode(certificate));
             user.client_key_data = Some(STANDARD.encode(key).into());
@@ -158,9 +159,9 @@ impl Plugin<'_> {
         let mut child = command.spawn().map_err(|err| self.spawn_error(err))?;
         let group = child.id().and_then(|id| Pid::from_raw(id.try_into().ok()?));
         let stdout_pipe = child.stdout.take();
-let stderr_pipe = child.stderr.take();
+        let stderr_pipe = child.stderr.take();
         let mut stdout = Vec::new();
-let mut stderr = Vec::new();
+        let mut stderr = Vec::new();
         let printed = Notify::new();
         let exit = async {
             let (status, (), ()) = tokio::join!(
@@ -181,7 +182,9 @@ let mut stderr = Vec::new();
             () = waits_for_user, if stop_if_waiting => Err(PluginFailure::Waiting),
             () = sleep(TIMEOUT) => Err(PluginFailure::TimedOut),
         };
-        if let Err(_) = &status && let Some(group) = group {
+        if let Err(_) = &status
+            && let Some(group) = group
+        {
             // Its children may hold the port that the next run listens on.
             kill_process_group(group, Signal::KILL).ok();
         }
@@ -287,7 +290,9 @@ let mut stderr = Vec::new();
             command.stdin(Stdio::null());
         }
         for pair in exec.env.iter().flatten() {
-            if let Some(name) = pair.get("name") && let Some(value) = pair.get("value") {
+            if let Some(name) = pair.get("name")
+                && let Some(value) = pair.get("value")
+            {
                 command.env(name, value);
             }
         }

@@ -147,7 +147,9 @@ impl HealthChecker {
                 .borrow_and_update()
                 .as_ref()
                 .and_then(Permissions::gap);
-            if let &SourceState::Live(at) = &status.state && let Some(why) = gap {
+            if let &SourceState::Live(at) = &status.state
+                && let Some(why) = gap
+            {
                 status.state = SourceState::Limited { at, why };
             }
             let health = self.health.borrow().clone();
@@ -168,7 +170,7 @@ impl HealthChecker {
         // outage.
         self.getter.ready().await;
         let started = Instant::now();
-let timeout = self.getter.timeout();
+        let timeout = self.getter.timeout();
         // A probe without a response stays open, because the link may only be slow. New ones are
         // sent beside it, because its connection may be dead.
         let mut overdue: Option<BoxFuture<'_, Probed>> = None;

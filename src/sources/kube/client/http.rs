@@ -261,7 +261,7 @@ impl Getter {
     async fn send(&self, request: Request<Body>) -> Result<Response<Body>, ReadError> {
         let client = self.login().await?.client;
         let started = Instant::now();
-let limit = self.timeout.get();
+        let limit = self.timeout.get();
         let result = tokio::time::timeout(limit, client.send(request)).await;
         match result.map_err(|_| NoResponse(limit))? {
             Ok(response) => {

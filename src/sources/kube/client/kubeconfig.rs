@@ -269,7 +269,7 @@ impl Context {
         connections: &Connections,
     ) -> Result<Login, LoginError> {
         let context = self.name.as_str();
-let auth = self.auth_method();
+        let auth = self.auth_method();
         let login = self.build_client(logins, occasion, connections).await;
         match &login {
             Ok(login) => {

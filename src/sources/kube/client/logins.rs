@@ -102,7 +102,7 @@ impl Logins {
         let Some(exec) = user.exec.take() else {
             return Ok(None);
         };
-if user.token.is_some() {
+        if user.token.is_some() {
             return Ok(None);
         }
         let plugin = Plugin {

@@ -36,8 +36,10 @@ pub(super) fn select(
         || no_proxy
             .split(',')
             .any(|entry| exempts(entry.trim(), &host, port));
-    if is_direct { return Ok(None); }
-let url = variable(name);
+    if is_direct {
+        return Ok(None);
+    }
+    let url = variable(name);
     url.map(|url| parse(name, &url)).transpose()
 }
 
@@ -144,8 +146,8 @@ mod tests {
     #[test]
     fn no_proxy_is_matched_against_the_server() {
         let named = "https://api.lab.example:6443";
-let v4 = "https://192.0.2.7";
-let v6 = "https://[2001:db8::7]:6443";
+        let v4 = "https://192.0.2.7";
+        let v6 = "https://[2001:db8::7]:6443";
         for (server, no_proxy, is_direct) in [
             (named, "", false),
             (named, "proxy.example", false),

@@ -205,7 +205,9 @@ pub(crate) fn custom_object(
         Some(Kind::DataVolume) => Object::DataVolume(Arc::new(translator.data_volume(json))),
         known => {
             let mut custom = translator.custom(value);
-            if custom.kind.is_empty() && let Some(kind) = known {
+            if custom.kind.is_empty()
+                && let Some(kind) = known
+            {
                 custom.kind = translator.text(kind.as_str());
             }
             Object::Custom(Arc::new(custom))

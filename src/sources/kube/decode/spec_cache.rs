@@ -102,14 +102,14 @@ impl SpecPattern {
         varying.extend(value_offsets(text, "name", &token).map(|at| (at, VaryingName::Token)));
         varying.sort_unstable();
         let mut segments = Vec::new();
-let mut from = 0;
+        let mut from = 0;
         for (at, kind) in varying {
             segments.push((text.get(from..at)?.to_owned(), kind));
             let (name, _) = split_name(&text[at..])?;
             from = at + name.len();
         }
         let end = text[from..].to_owned();
-let spec = pod.spec.clone();
+        let spec = pod.spec.clone();
         Some(Self {
             segments,
             end,
@@ -152,7 +152,7 @@ mod tests {
     #[test]
     fn replica_matches_cached_spec() {
         let mut replicas = PodSpecCache::default();
-let mut translator = Translator::default();
+        let mut translator = Translator::default();
         let [first, second] =
             [replica("a", "one"), replica("bb", "other")].map(|pod| format!("{pod:#}"));
         replicas.pod(&mut translator, &first).unwrap();
@@ -192,7 +192,7 @@ let mut translator = Translator::default();
         for before in &pods {
             for pod in &pods {
                 let mut replicas = PodSpecCache::default();
-let mut translator = Translator::default();
+                let mut translator = Translator::default();
                 replicas.pod(&mut translator, &before.to_string()).unwrap();
                 let read = replicas.pod(&mut translator, &pod.to_string()).unwrap();
                 let alone = translator.pod(serde_json::from_value(pod.clone()).unwrap());

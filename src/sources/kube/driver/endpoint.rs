@@ -39,14 +39,18 @@ impl Endpoint {
 
     /// Returns the path of a watch that resumes from `version`, or else begins with a streaming list.
     pub(super) fn watch_path(&self, version: Option<&str>, duration: Duration) -> String {
-        let bookmarks = if self.has_bookmarks {"&allowWatchBookmarks=true"} else {""};
+        let bookmarks = if self.has_bookmarks {
+            "&allowWatchBookmarks=true"
+        } else {
+            ""
+        };
         let from = match version {
             Some(version) => format!("resourceVersion={}", url_encode(version)),
             None => "sendInitialEvents=true&resourceVersionMatch=NotOlderThan".to_owned(),
         };
         let path = &self.path;
-let selectors = &self.selectors;
-let seconds = duration.as_secs();
+        let selectors = &self.selectors;
+        let seconds = duration.as_secs();
         format!("{path}?watch=1{bookmarks}&{from}&timeoutSeconds={seconds}{selectors}")
     }
 }

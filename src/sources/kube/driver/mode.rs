@@ -62,7 +62,7 @@ mod tests {
     #[tokio::test]
     async fn a_list_goes_without_a_turn_while_the_others_hang() {
         let mode = ReadMode::list_once(ListSource::Storage);
-let timeout = Duration::ZERO;
+        let timeout = Duration::ZERO;
         let mut hanging = Vec::new();
         for _ in 0..CONCURRENT_LISTS {
             hanging.push(mode.turn(timeout).await.unwrap());

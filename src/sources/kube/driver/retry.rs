@@ -103,7 +103,11 @@ impl RetryPolicy {
     }
 
     pub(super) const fn list(&self) -> ReadRequest {
-        if self.streams {ReadRequest::StreamingList} else {ReadRequest::List(self.list_source)}
+        if self.streams {
+            ReadRequest::StreamingList
+        } else {
+            ReadRequest::List(self.list_source)
+        }
     }
 
     /// Records the end of a request.
@@ -136,7 +140,11 @@ impl RetryPolicy {
                 log.restart("the server refuses the resource version");
                 self.can_watch = false;
                 let before = self.expired_at.replace(Instant::now());
-                if before.is_none_or(|at| at.elapsed() > MIN_EXPIRY_INTERVAL) {Outcome::Relist} else {self.fail(err.clone())}
+                if before.is_none_or(|at| at.elapsed() > MIN_EXPIRY_INTERVAL) {
+                    Outcome::Relist
+                } else {
+                    self.fail(err.clone())
+                }
             }
             Err(Interruption::Failed(err)) if is_paged => self.fail(err.clone()),
             Err(Interruption::Failed(err)) => self.after_failed_watch(err.clone(), &attempt, log),
@@ -256,10 +264,10 @@ mod tests {
         can_resume: bool,
     ) -> Vec<ReadRequest> {
         let mut policy = RetryPolicy::new(priority);
-let mut log = RetryLog::new("Pod".into(), None);
+        let mut log = RetryLog::new("Pod".into(), None);
         let mut request = policy.list();
-let mut sent = Vec::new();
-let mut time = Duration::ZERO;
+        let mut sent = Vec::new();
+        let mut time = Duration::ZERO;
         while time.as_secs() < 60 && sent.len() < 1000 {
             sent.push(request);
             let works = lists_work && request != ReadRequest::Watch;

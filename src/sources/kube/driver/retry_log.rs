@@ -80,7 +80,7 @@ impl RetryLog {
             _ => self.failures > TOLERATED_FAILURES,
         };
         let kind = &*self.kind;
-let namespace = self.namespace.as_deref();
+        let namespace = self.namespace.as_deref();
         let retry_ms = delay.as_millis();
         if is_own && self.logged == Logged::Nothing {
             self.logged = Logged::Failure;

@@ -20,7 +20,7 @@ impl KubeReader {
         kind: &ApiKind,
     ) -> Result<Option<Vec<Object>>, ReaderError> {
         let mut objects = Vec::new();
-let mut translator = Translator::default();
+        let mut translator = Translator::default();
         let keep = |page: &str| {
             let page: Value = serde_json::from_str(page).unwrap_or_default();
             let room = (MAX_OBJECTS + 1).saturating_sub(objects.len());

@@ -78,7 +78,11 @@ impl KubeReader {
             .find(|known| known.name == kind)
             .cloned()
         else {
-            return if !served.is_complete() || !served.stale_groups.is_empty() {Lookup::NotRead("the server's kinds are not all known".into())} else {Lookup::Absent};
+            return if !served.is_complete() || !served.stale_groups.is_empty() {
+                Lookup::NotRead("the server's kinds are not all known".into())
+            } else {
+                Lookup::Absent
+            };
         };
         drop(served);
         let list = match requests::list_within(&self.getter, &kind, namespace, "", Limit::ON_DEMAND)
@@ -123,7 +127,11 @@ impl KubeReader {
         let Some(kind) = served.or_else(|| known.map(ApiKind::of)) else {
             return Ok(None);
         };
-        let accept = if known.is_none() && kind.holds_credentials() {requests::accept(&kind)} else {JSON};
+        let accept = if known.is_none() && kind.holds_credentials() {
+            requests::accept(&kind)
+        } else {
+            JSON
+        };
         let key = &object.key;
         let Some(body) = self.body(&kind, &key.namespace, &key.name, accept).await? else {
             return Ok(None);
@@ -250,8 +258,14 @@ mod tests {
         let unknown = ObjectRef::new("Widget", "", "a");
         assert!(reader.fetch_object(&unknown).await.unwrap().is_none());
 
-        let failing =
-            after_first_discovery(|path| if path == "/api/v1" { None } else { answer(path) }).await;
+        let failing = after_first_discovery(|path| {
+            if path == "/api/v1" {
+                None
+            } else {
+                answer(path)
+            }
+        })
+        .await;
         assert!(failing.fetch_object(&etcd).await.is_err());
     }
 }

@@ -150,7 +150,11 @@ pub(super) fn endpoint(kind: &ApiKind, namespace: &str, query: &str) -> Endpoint
         path: kind.path(&url_encode(namespace)),
         selectors: format!("{}{query}", selection::filter(kind)),
         page_size: PAGE_SIZE,
-        list_accept: if selection::is_metadata_only(kind) {METADATA_LIST} else {JSON},
+        list_accept: if selection::is_metadata_only(kind) {
+            METADATA_LIST
+        } else {
+            JSON
+        },
         watch_accept: accept(kind),
         has_bookmarks: true,
     }

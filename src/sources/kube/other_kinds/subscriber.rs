@@ -35,7 +35,7 @@ const POLL_INTERVAL: Duration = Duration::from_secs(30);
 /// Lists and watches until the receiver is dropped.
 pub(super) async fn follow(store: Arc<KindStore>) {
     let getter = store.shared.getter.clone();
-let health = store.shared.health.clone();
+    let health = store.shared.health.clone();
     let mode = store.shared.mode.clone();
     let subscriber = KindSubscriber {
         store,

@@ -158,7 +158,11 @@ impl RowDecoder {
     fn cell(&mut self, column: &ServerColumn, text: &str, meta: &Meta, now: Time) -> ServerCell {
         if column.content == ColumnContent::Elapsed {
             // The server rounds an age, so the timestamp is the better source.
-            let created = if column.name.eq_ignore_ascii_case("Age") { meta.created.time() } else { None };
+            let created = if column.name.eq_ignore_ascii_case("Age") {
+                meta.created.time()
+            } else {
+                None
+            };
             if let Some(since) = created.or_else(|| now.checked_sub(age(text)?).ok()) {
                 return ServerCell::Since(since);
             }

@@ -65,8 +65,8 @@ impl KubeReader {
     pub(crate) async fn resolve(&self, name: &str) -> Result<Option<ApiKind>, ReadError> {
         {
             let served = self.served.read().await;
-            if served.is_complete() && let Some(kind) =
-                ApiKind::resolve(&served.kinds, name)
+            if served.is_complete()
+                && let Some(kind) = ApiKind::resolve(&served.kinds, name)
             {
                 return Ok(Some(kind));
             }

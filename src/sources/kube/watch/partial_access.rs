@@ -61,7 +61,7 @@ impl PartialAccess {
 impl State {
     fn freshness(&self) -> Option<Freshness> {
         let namespaces = &self.namespaces;
-let denial = self.denial.clone();
+        let denial = self.denial.clone();
         if namespaces.is_empty() {
             return Some(Freshness::Forbidden(denial));
         }

@@ -280,7 +280,9 @@ impl<'de> Visitor<'de> for Rows<'_, '_> {
     fn visit_seq<A: SeqAccess<'de>>(self, mut rows: A) -> Result<(), A::Error> {
         let Self(columns, table) = self;
         while let Some(row) = rows.next_element::<Row>()? {
-            let row = table.translator.with(|strings| table.row(columns, &row, strings));
+            let row = table
+                .translator
+                .with(|strings| table.row(columns, &row, strings));
             table.rows.push(row);
         }
         Ok(())
@@ -345,7 +347,7 @@ mod tests {
     #[test]
     fn rows_share_their_names_with_the_pods() {
         let translator = SharedTranslator::default();
-let table = recording();
+        let table = recording();
         let mut body = serde_json::Deserializer::from_str(&table);
         let rows = read_with_metadata(&mut body, &translator).unwrap();
         let name = &rows[0].pod.name;

@@ -56,7 +56,7 @@ impl Watcher {
     /// (that error).
     pub(in crate::sources::kube) async fn run(self) -> Option<ReadError> {
         let getter = self.getter.clone();
-let health = self.health.clone();
+        let health = self.health.clone();
         let mode = self.mode.clone();
         let subscriber = BuiltinSubscriber {
             watcher: self,
@@ -100,7 +100,11 @@ impl Subscriber for BuiltinSubscriber {
     const PRIORITY: Priority = Priority::High;
 
     fn endpoint(&self) -> Endpoint {
-        let (list_accept, watch_accept) = if self.watcher.kind.resource().builtin {(PROTOBUF, PROTOBUF_WATCH)} else {(JSON, JSON)};
+        let (list_accept, watch_accept) = if self.watcher.kind.resource().builtin {
+            (PROTOBUF, PROTOBUF_WATCH)
+        } else {
+            (JSON, JSON)
+        };
         Endpoint {
             path: self.watcher.path.clone(),
             selectors: String::new(),

@@ -167,7 +167,7 @@ impl Lines<'_> {
             self.field("tracks", &*source.revision);
         }
         let deployed = short_revision(app.deployed());
-let in_git = short_revision(&app.revision);
+        let in_git = short_revision(&app.revision);
         let is_other = !in_git.is_empty() && deployed != in_git;
         self.field("revision", deployed);
         if is_other {
@@ -278,7 +278,7 @@ let in_git = short_revision(&app.revision);
         }
         if !details.differences.is_empty() {
             let left = "in the cluster";
-let right = "in Git";
+            let right = "in Git";
             self.head(format!(
                 "Differences · {}   - {left}, + {right}",
                 details.differences.len()

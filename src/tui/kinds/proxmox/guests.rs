@@ -232,7 +232,9 @@ impl Lines<'_> {
         };
         let link = DetailLine::Link("host".into(), host, status.into(), level);
         self.out.push(link);
-        if let Some(cores) = guest.cores && let Some(cpu) = guest.cpu {
+        if let Some(cores) = guest.cores
+            && let Some(cpu) = guest.cpu
+        {
             self.field("cpu", format!("{:.0}% of {cores} cores used", cpu * 100.0));
         }
         self.field_at(
@@ -253,11 +255,15 @@ impl Lines<'_> {
             None => "not readable".into(),
         };
         self.field("addresses", addresses);
-        let lock = if state.has_stale_lock(guest) {format!("{}, which no running task owns", guest.lock)} else {guest.lock.to_string()};
+        let lock = if state.has_stale_lock(guest) {
+            format!("{}, which no running task owns", guest.lock)
+        } else {
+            guest.lock.to_string()
+        };
         self.field_at("lock", lock, Level::Warning);
         if let Some(start) = state.failed_start(guest) {
             let ago = age(start.ended, self.now);
-let reason = start.failure_reason();
+            let reason = start.failure_reason();
             let text = format!("failed {ago} ago: {reason}");
             self.field_at("last start", text, Level::Critical);
         }

@@ -120,7 +120,11 @@ pub(crate) fn task_line(task: &PveTask, now: Time, with_guest: bool) -> DetailLi
     } else {
         String::new()
     };
-    let what = if task.failed() {format!("{} failed", task.describe())} else {describe_task(&task.kind).to_owned()};
+    let what = if task.failed() {
+        format!("{} failed", task.describe())
+    } else {
+        describe_task(&task.kind).to_owned()
+    };
     DetailLine::Link(
         format!("{:>4} ago {what}{about}", age(task.started, now)),
         ObjectRef::new("task", &task.host, &task.upid),

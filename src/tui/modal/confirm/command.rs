@@ -238,7 +238,7 @@ fn review(app: &mut App, change: Change<TypedCommand>) {
         return super::replan::request(app, unseen);
     }
     let command = change.work().clone();
-let needs = change.needs().clone();
+    let needs = change.needs().clone();
     let mut dialog = ConfirmDialog::new(app, change.any(Work::Command), Opener::User);
     if command.assessment.plan().is_none() {
         let judgement = &command.judgement;
@@ -246,7 +246,11 @@ let needs = change.needs().clone();
             && needs.confirmation
             && !app.requests.is_open()
             && broken_rules(&judgement.line, &app.profile.command_rules).is_empty();
-        let pattern = if can_be_approved { learnable(&judgement.line, &app.registry) } else { None };
+        let pattern = if can_be_approved {
+            learnable(&judgement.line, &app.registry)
+        } else {
+            None
+        };
         dialog.approval = pattern.map(|pattern| (pattern, false));
         dialog.id = edit::update::find_for_command(app, judgement).unwrap_or(dialog.id);
     }
@@ -263,7 +267,7 @@ let needs = change.needs().clone();
 /// Requests the plan of a typed push. Returns the ID of the request.
 fn plan_push(app: &mut App, judgement: &Judgement) -> u64 {
     let id = app.next_id();
-let inventory = Box::new(app.inventory.clone());
+    let inventory = Box::new(app.inventory.clone());
     let request = Job::PlanPush(id, inventory, Box::new(judgement.clone()));
     app.outbox.push(request);
     id
@@ -300,7 +304,8 @@ pub(crate) fn run(app: &mut App, cleared: ClearedCommand) {
         return;
     };
     let mut launch = app.interactive.launches.pop();
-    if let Some((subject, inspection)) = launch.as_mut().and_then(|launch| launch.inspection.take()) {
+    if let Some((subject, inspection)) = launch.as_mut().and_then(|launch| launch.inspection.take())
+    {
         app.notify(format!("checking inside {} …", inspection.container));
         let run = Box::new(InspectionRun {
             cleared,

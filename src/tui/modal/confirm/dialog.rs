@@ -214,7 +214,7 @@ fn separator(app: &App, room: usize, above: usize, below: usize) -> Line<'static
         (above, below) => format!(" {above} above, {below} below: ↑↓ "),
     };
     let left = room.saturating_sub(width(&hint) + 2);
-let edge = app.theme.border(false);
+    let edge = app.theme.border(false);
     Line::from(vec![
         Span::styled("─".repeat(left), edge),
         Span::styled(hint, app.theme.warning()),

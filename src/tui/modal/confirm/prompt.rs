@@ -28,7 +28,7 @@ pub(super) fn lines(
     unread: usize,
 ) -> Vec<Line<'static>> {
     let theme = &app.theme;
-let needs = dialog.change.needs();
+    let needs = dialog.change.needs();
     match dialog.question {
         Question::Reason => return reason(app, dialog, room),
         Question::NewReason => return reason_field(app, dialog, room),
@@ -74,7 +74,11 @@ let needs = dialog.change.needs();
 /// Asks for the reason. This is where a new user first meets the glass.
 fn reason(app: &App, dialog: &ConfirmDialog, room: usize) -> Vec<Line<'static>> {
     let theme = &app.theme;
-    let next = if dialog.change.needs().confirmation {"You confirm this one next"} else {"This one then runs"};
+    let next = if dialog.change.needs().confirmation {
+        "You confirm this one next"
+    } else {
+        "This one then runs"
+    };
     let effect = format!(
         "A reason unlocks such changes for {}. {next}.",
         counted(app.glass_minutes, "minute")
@@ -130,7 +134,7 @@ fn entry(
 /// Says why the last key was ignored, and what to do next.
 fn status(app: &App, dialog: &ConfirmDialog, unread: usize) -> (String, Style) {
     let theme = &app.theme;
-let answer = &dialog.answer;
+    let answer = &dialog.answer;
     match dialog.state {
         DialogState::Outdated => (
             "press esc and start again to see the current impact".into(),
@@ -150,7 +154,7 @@ let answer = &dialog.answer;
 
 fn next_step(app: &App, dialog: &ConfirmDialog, unread: usize) -> (String, Style) {
     let theme = &app.theme;
-let answer = &dialog.answer;
+    let answer = &dialog.answer;
     let text = match (dialog.objection(app), app.glass.seal()) {
         _ if dialog.change.is_refused() => {
             return (

@@ -41,7 +41,8 @@ pub(super) fn request(app: &mut App, mut dialog: Box<ConfirmDialog>) {
 
 /// Starts the change if its second plan does no more, and else asks about that plan.
 pub(crate) fn on_planned(app: &mut App, id: u64, current: Result<Work, String>) {
-    let is_awaited = |modal: &mut Modal| matches!(modal, Modal::Replanning(dialog) if dialog.id == id);
+    let is_awaited =
+        |modal: &mut Modal| matches!(modal, Modal::Replanning(dialog) if dialog.id == id);
     let Some(Modal::Replanning(mut dialog)) = app.modal.take_if(is_awaited) else {
         return;
     };

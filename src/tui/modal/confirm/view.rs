@@ -26,7 +26,7 @@ pub(in crate::tui::modal) fn draw(
     // the glass closes by itself
     dialog.follow_glass(app);
     let room = dialog::text_width(area);
-let mut scroll = dialog.scroll;
+    let mut scroll = dialog.scroll;
     let question = |unread| prompt::lines(app, dialog, room, unread);
     dialog::draw(
         frame,
@@ -110,7 +110,7 @@ fn protection(app: &App, dialog: &ConfirmDialog) -> Option<String> {
 
 fn line(app: &App, dialog: &ConfirmDialog, topic: Topic, statement: &Statement) -> MarkedLine {
     let theme = &app.theme;
-let text = &statement.text;
+    let text = &statement.text;
     let (symbol_style, style) = match statement.level {
         Some(ImpactLevel::Loss) => (theme.broken(), theme.broken()),
         Some(ImpactLevel::Caution | ImpactLevel::Unknown) => (theme.warning(), theme.text()),
@@ -126,7 +126,11 @@ let text = &statement.text;
         Topic::Scope => (text.clone(), theme.dim()),
         _ => (app.localize(text), style),
     };
-    (statement.symbol().map(|symbol| (symbol, symbol_style)), text, style)
+    (
+        statement.symbol().map(|symbol| (symbol, symbol_style)),
+        text,
+        style,
+    )
 }
 
 fn command_style(app: &App, dialog: &ConfirmDialog) -> Style {

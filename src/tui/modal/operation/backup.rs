@@ -56,7 +56,7 @@ pub(in crate::tui::modal) fn leave(app: &mut App, work: Work, missing: MissingBa
         return;
     };
     let operation = missing.operation;
-let objects = missing.objects.clone();
+    let objects = missing.objects.clone();
     let awaited = Awaited::Backups(missing);
     offer(app, operation, &objects, Some(Detour { change, awaited }));
 }

@@ -125,7 +125,9 @@ pub(super) fn cancel(app: &mut App, detour: Option<Detour>) {
 }
 
 fn choose(app: &mut App, code: KeyCode, mut choice: Choice, detour: Option<Detour>) {
-    if code == KeyCode::Enter && let Some(entry) = choice.selected() {
+    if code == KeyCode::Enter
+        && let Some(entry) = choice.selected()
+    {
         return match entry.in_git {
             Some(rollback) => fix::update::open_undo(app, rollback.undo.clone()),
             None => start_dry_run(app, entry.plan.clone(), detour),
@@ -145,8 +147,8 @@ fn choose(app: &mut App, code: KeyCode, mut choice: Choice, detour: Option<Detou
 /// Starts a confirmed operation.
 pub(super) fn execute(app: &mut App, confirmed: Authorized<OperationPlan>, detour: Option<Detour>) {
     let id = app.next_id();
-let plan = confirmed.work();
-let authorization = confirmed.authorization();
+    let plan = confirmed.work();
+    let authorization = confirmed.authorization();
     let reason = authorization.reason();
     let who = if plan.operation.is_guided() {
         if plan.tier > Tier::Nudge {

@@ -138,12 +138,12 @@ pub(super) fn lines(
     height: usize,
 ) -> (String, Vec<Line<'static>>) {
     let theme = &app.theme;
-let draft = &form.draft;
+    let draft = &form.draft;
     let others = draft.others(&app.inventory);
     let other_lines = others.len().min(MAX_OTHERS);
     let rows = height.saturating_sub(FIXED_LINES + other_lines).max(1);
     let labels = draft.labels();
-let skip = (form.cursor + 1).saturating_sub(rows);
+    let skip = (form.cursor + 1).saturating_sub(rows);
     let matched = labels.iter().filter(|label| label.is_matched).count();
     let heading = format!(" Matchers · {matched} of {} labels", labels.len());
     let mut lines = vec![
@@ -173,7 +173,7 @@ let skip = (form.cursor + 1).saturating_sub(rows);
 fn duration_line(app: &App, form: &SilenceForm, room: usize) -> Line<'static> {
     const HEAD: &str = " Duration  ";
     let theme = &app.theme;
-let draft = &form.draft;
+    let draft = &form.draft;
     let (end, style) = match draft.end(app.now) {
         Ok(end) => (
             format!("until {}", app.local(end).strftime("%F %R")),

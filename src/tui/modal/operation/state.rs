@@ -65,7 +65,11 @@ impl Entry<'_> {
     /// Its text in the list, which no other entry has.
     pub(super) fn label(&self) -> String {
         let way = &self.plan.way;
-        match self.plan.rollback().and_then(|rollback| rollback.app.as_ref()) {
+        match self
+            .plan
+            .rollback()
+            .and_then(|rollback| rollback.app.as_ref())
+        {
             None => way.into(),
             Some(_) if self.in_git.is_some() => format!("in Git: {way}"),
             Some(app) if app.self_heals => format!("by hand: {way} (self-heal will revert it)"),

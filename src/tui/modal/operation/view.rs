@@ -54,7 +54,7 @@ pub(in crate::tui::modal) fn lines(
         }
         Stage::Failed(reason) => {
             let title = failed;
-let note = "Nothing was deleted.";
+            let note = "Nothing was deleted.";
             (title, format!("✖ {reason}"), theme.broken(), note)
         }
     };
@@ -66,7 +66,7 @@ let note = "Nothing was deleted.";
 
 fn ways(app: &App, choice: &Choice, room: usize) -> Vec<Line<'static>> {
     let theme = &app.theme;
-let offers = &choice.offers;
+    let offers = &choice.offers;
     let mut lines = Vec::new();
     for (at, entry) in choice.entries().enumerate() {
         let (mark, style) = if at == choice.cursor {

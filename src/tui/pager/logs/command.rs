@@ -153,11 +153,15 @@ fn find(
         (None, Some(table)) => table.keys().cloned().collect(),
         (None, None) => Vec::new(),
     };
-    keys.retain(|key| key.name == subject.name && namespace.is_none_or(|wanted| *wanted == *key.namespace));
+    keys.retain(|key| {
+        key.name == subject.name && namespace.is_none_or(|wanted| *wanted == *key.namespace)
+    });
     match &keys[..] {
         [key] => Ok(ObjectRef::at(kind, key)),
         [] => {
-            let place = namespace.map_or("any namespace".into(), |namespace| format!("namespace {namespace}"));
+            let place = namespace.map_or("any namespace".into(), |namespace| {
+                format!("namespace {namespace}")
+            });
             Err(CommandError::NotFound(typed, place))
         }
         _ => {

@@ -69,7 +69,9 @@ pub(super) fn written_time(line: &str, now: Time) -> Option<Time> {
     });
     let found = TIME.as_ref()?.captures(line)?;
     let group = |index| found.get(index).map(|group| group.as_str());
-    if let Some(seconds) = group(8) && let Some(fraction) = group(9) {
+    if let Some(seconds) = group(8)
+        && let Some(fraction) = group(9)
+    {
         let nanoseconds = format!("{fraction:0<9}").parse().ok()?;
         return Time::new(seconds.parse().ok()?, nanoseconds).ok();
     }
@@ -78,9 +80,9 @@ pub(super) fn written_time(line: &str, now: Time) -> Option<Time> {
         str::to_owned,
     );
     let month = group(2).or(group(4))?;
-let day = group(3).or(group(5))?;
+    let day = group(3).or(group(5))?;
     let clock = group(6)?;
-let zone = group(7).unwrap_or("Z");
+    let zone = group(7).unwrap_or("Z");
     format!("{year}-{month}-{day}T{clock}{zone}").parse().ok()
 }
 

@@ -33,7 +33,13 @@ impl Lifecycle {
         let before = status.last.as_ref().and_then(|last| last.finished);
         Self {
             started: end.and_then(|end| end.started),
-finished: if !is_marked { finished } else if before < finished { before } else { None },
+            finished: if !is_marked {
+                finished
+            } else if before < finished {
+                before
+            } else {
+                None
+            },
         }
     }
 
@@ -57,8 +63,10 @@ finished: if !is_marked { finished } else if before < finished { before } else {
     }
 
     fn start(&mut self, source: &Arc<Source>, pod: &Pod, at: Option<Time>) -> Option<Entry> {
-        if at <= self.started { return None; }
-let at = at?;
+        if at <= self.started {
+            return None;
+        }
+        let at = at?;
         let is_restart = self.started.replace(at).is_some();
         let text = match (is_restart, &pod.node) {
             (true, _) => "restarted".to_owned(),
@@ -72,12 +80,14 @@ let at = at?;
     }
 
     fn end(&mut self, source: &Arc<Source>, end: &Terminated) -> Option<Entry> {
-        if end.finished <= self.finished { return None; }
-let at = end.finished?;
+        if end.finished <= self.finished {
+            return None;
+        }
+        let at = end.finished?;
         self.finished = Some(at);
         let name = &source.container;
-let reason = end.word();
-let code = end.exit_code;
+        let reason = end.word();
+        let code = end.exit_code;
         let text = format!("{name} ended: {reason}, exit code {code}");
         let mut marker = Entry::marker(source, at, &text);
         marker.order = end_of_second(at);

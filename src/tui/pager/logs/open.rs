@@ -109,7 +109,7 @@ fn container_index(pod: &Pod, status: &ContainerStatus) -> usize {
 /// Explains why a pod has no log.
 fn no_log_reason(pod: &Pod) -> String {
     let name = pod.meta.name();
-let first = pod.all_statuses().next();
+    let first = pod.all_statuses().next();
     let container = first.map_or("it is", |status| &status.name);
     format!(
         "{name} has no log: {container} {}",
@@ -147,7 +147,9 @@ pub(crate) fn logs(app: &mut App) {
         .pod()
         .and_then(|pod| app.inventory.pods.get(&pod.key));
     let container = pod.and_then(|pod| default_container(pod));
-    if let Some(pod) = pod && container.is_none() {
+    if let Some(pod) = pod
+        && container.is_none()
+    {
         let reason = no_log_reason(pod);
         app.notify(reason);
         return;

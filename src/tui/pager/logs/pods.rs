@@ -192,12 +192,13 @@ impl PodLogs {
 
     /// Adds the pod of a piece of evidence if it is not in the inventory. A dump may have its log.
     fn add_deleted_pod(&mut self) {
-        if let Some(object) = self.target.pod() && let Some(container) = &self.container
+        if let Some(object) = self.target.pod()
+            && let Some(container) = &self.container
             && self.matching.is_empty()
             && !self.mode.is_live
         {
             let mut pod = Pod::default();
-let container = Text::from(container.as_str());
+            let container = Text::from(container.as_str());
             pod.meta.key = object.key.clone();
             self.add_member(Arc::new(pod), vec![container]);
         }
@@ -205,12 +206,16 @@ let container = Text::from(container.as_str());
 
     fn add_member(&mut self, pod: Arc<Pod>, containers: Vec<Text>) {
         let mark = self.marks.assign(&pod.meta);
-let is_new = self.is_new(&pod);
+        let is_new = self.is_new(&pod);
         let marks_failure = self.target.pod().is_none() && !self.mode.previous;
         let mut streams = Vec::new();
         for container in containers {
             self.marks.add_container(&container);
-            let status = if is_new { None } else { pod.status_of(&container) };
+            let status = if is_new {
+                None
+            } else {
+                pod.status_of(&container)
+            };
             let lifecycle = status.map(|status| Lifecycle::after(status, marks_failure));
             let source = Source {
                 pod: pod.meta.key.clone(),
@@ -248,7 +253,8 @@ let is_new = self.is_new(&pod);
         let asks_server = self.target.pod().is_some() && self.container.is_some();
         let has_log = move |name: &Text| {
             let status = pod.status_of(name);
-            let has_restarted = status.is_some_and(|status| status.restarts > 0 || status.last.is_some());
+            let has_restarted =
+                status.is_some_and(|status| status.restarts > 0 || status.last.is_some());
             !self.mode.previous || asks_server || has_restarted
         };
         pod.spec

@@ -97,7 +97,11 @@ fn bound(
     } else {
         // `15` is the start of `15m` as well as of `15:00`, and an offset would be ignored
         let is_clock = text.contains(':') && !text.contains(['+', '-']);
-        if is_clock { text.parse().ok().and_then(place) } else { None }
+        if is_clock {
+            text.parse().ok().and_then(place)
+        } else {
+            None
+        }
     };
     time.map(Some)
         .ok_or_else(|| RangeError::NotATime(text.into()))

@@ -166,13 +166,15 @@ pub(crate) fn on_part(app: &mut App, id: u64, part: &str) {
         return view.add(part);
     };
     let mode = pods.mode;
-let marks_tail = pods.is_merged() && !pods.mode.is_dump;
+    let marks_tail = pods.is_merged() && !pods.mode.is_dump;
     let Some(stream) = pods.stream(id) else {
         return;
     };
     let lines = stream.receive(part, mode);
     let mut marker = stream.tail_marker();
-if !marks_tail { marker = None; }
+    if !marks_tail {
+        marker = None;
+    }
     view.waiting = false;
     view.merge(lines);
     view.merge(marker.into_iter().collect());
@@ -181,7 +183,7 @@ if !marks_tail { marker = None; }
 /// Handles the end of a log.
 pub(crate) fn on_end(app: &mut App, id: u64, failure: Option<LogFailure>) {
     let now = app.now;
-let page = app.page;
+    let page = app.page;
     let Some(view) = view_of(app, id) else { return };
     let Some(pods) = view.log.as_mut().and_then(|log| log.pods.as_mut()) else {
         return view.finish(failure.map(|failure| failure.reason), page);

@@ -166,7 +166,7 @@ impl Stream {
     /// Applies the pod's current status.
     pub(super) fn observe(&mut self, pod: &Pod) {
         let old = self.instance;
-let new = Instance::of(pod, &self.source.container);
+        let new = Instance::of(pod, &self.source.container);
         if old == new {
             return;
         }
@@ -295,8 +295,8 @@ let new = Instance::of(pod, &self.source.container);
             State::Due(due.unwrap_or(now))
         };
         // a line that a lost connection cut is read again
-let partial = self.partial.take();
-let rest = error.is_none().then_some(partial);
+        let partial = self.partial.take();
+        let rest = error.is_none().then_some(partial);
         self.error = error;
         self.entries(&rest.unwrap_or_default(), mode)
     }

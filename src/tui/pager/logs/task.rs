@@ -14,7 +14,7 @@ pub(crate) fn is_task(object: &ObjectRef) -> bool {
 /// the last backup of a host, if it failed.
 pub(super) fn failed_task(inventory: &Inventory, object: &ObjectRef) -> Option<ObjectRef> {
     let host = &object.key.namespace;
-let name = &object.key.name;
+    let name = &object.key.name;
     let is_relevant = |task: &&PveTask| match &*object.kind {
         "pve-node" => task.node == *name && &*task.kind == "vzdump",
         _ => {

@@ -74,7 +74,7 @@ fn delete(app: &mut App, pod: Pod) {
 fn app_with(pods: impl IntoIterator<Item = Pod>) -> App {
     let theme = Theme::named("dark", Path::new("none"), Background::Dark).unwrap();
     let theme = theme.without_colours();
-let keys = Keymap::new(&BTreeMap::new()).unwrap();
+    let keys = Keymap::new(&BTreeMap::new()).unwrap();
     let mut app = App::new(Profile::default(), theme, keys, StartMode::Live, at(0));
     for pod in pods {
         put(&mut app, pod);

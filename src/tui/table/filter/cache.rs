@@ -42,7 +42,7 @@ impl FilterCache {
         let keys: Vec<TermKey> = terms.iter().map(|term| TermKey::of(term, stamp)).collect();
         // the bits whose matches, and whose misses, stay true
         let mut matches = 0;
-let mut misses = 0;
+        let mut misses = 0;
         for (index, (old, new)) in self.terms.iter().zip(&keys).enumerate() {
             let literal = own_bit(index) | other_column_bit(index);
             match (&old.word, &new.word) {
@@ -154,7 +154,11 @@ impl SearchTexts {
                     |at: &usize| columns[*at].is_searched() && columns[*at].names == names;
                 let wanted = (0..columns.len()).filter(is_wanted);
                 for cell in wanted.filter_map(|at| cells.cell(row, at)) {
-                    if cell.text.is_ascii() {buffer.push_str(&cell.text)} else {buffer.push_str(&cell.text.to_lowercase())}
+                    if cell.text.is_ascii() {
+                        buffer.push_str(&cell.text)
+                    } else {
+                        buffer.push_str(&cell.text.to_lowercase())
+                    }
                     buffer.push(SEPARATOR);
                 }
                 buffer.len()

@@ -123,7 +123,7 @@ impl Term {
 /// Parses a filter, and returns the first reason why it may not be finished.
 pub(super) fn parse(text: &str, columns: &[Column]) -> (Vec<Term>, Option<Incomplete>) {
     let mut terms = Vec::new();
-let mut incomplete = None;
+    let mut incomplete = None;
     let mut rest = text.trim_start();
     while !rest.is_empty() && terms.len() < MAX_TERMS {
         let excluded = rest.strip_prefix('!').map(str::trim_start);

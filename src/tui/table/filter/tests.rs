@@ -66,7 +66,7 @@ fn lines() -> Vec<Line> {
 fn apply(text: &str, lines: Vec<Line>) -> (Filter, Vec<&'static str>) {
     let columns = columns();
     let mut filter = Filter::parse(text, &columns).0;
-let mut cache = FilterCache::default();
+    let mut cache = FilterCache::default();
     let mut rows: Vec<u32> = (0..).take(lines.len()).collect();
     let searched = Searched {
         columns: &columns,

@@ -34,12 +34,12 @@ impl Diff {
         each: impl FnOnce(&mut dyn FnMut(&Arc<T>)),
     ) -> (Self, Vec<Arc<T>>) {
         let mut diff = Self::default();
-let mut added = Vec::new();
+        let mut added = Vec::new();
         diff.moved.reserve(old.len());
         let candidates = if may_keep { old } else { &[] };
         let mut ahead = FxHashMap::default();
         let mut indexed = 0;
-let mut misses = 0;
+        let mut misses = 0;
         each(&mut |object| {
             let next = diff.moved.len();
             let found = match candidates.get(next) {

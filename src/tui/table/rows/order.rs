@@ -82,7 +82,7 @@ impl Rule {
     /// Compares two rows. No two are equal: the order of their objects decides last.
     fn compare(&self, keys: &[Option<SortKey>], levels: &[Level], a: u32, b: u32) -> Ordering {
         let a = a as usize;
-let b = b as usize;
+        let b = b as usize;
         let directed = |order: Ordering| if self.reverse { order.reverse() } else { order };
         match self.column {
             Some(_) => {

@@ -104,7 +104,7 @@ fn a_pvc_that_left_git_is_at_risk_from_every_prune() {
 #[test]
 fn the_sync_annotations_of_a_pvc_are_honored() {
     let prune = "argocd app sync a --prune";
-let delete = "argocd app delete a";
+    let delete = "argocd app delete a";
     let left = [app("a", &[prunable(PVC, "data")])];
     assert!(!needs_override(&left, with_options("Prune=false"), prune));
     assert!(needs_override(&left, with_options("Prune=false"), delete));

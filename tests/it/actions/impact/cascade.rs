@@ -185,7 +185,7 @@ fn a_stateful_set_follows_its_retention_policy_and_ordinals() {
     let policy =
         |deleted: &str, scaled: &str| json!({"whenDeleted": deleted, "whenScaled": scaled});
     let delete = "kubectl delete sts db -n media";
-let scale = "kubectl scale sts db -n media --replicas=1";
+    let scale = "kubectl scale sts db -n media --replicas=1";
     let on_delete = set(
         json!({"replicas": 2, "persistentVolumeClaimRetentionPolicy": policy("Delete", "Retain")}),
     );

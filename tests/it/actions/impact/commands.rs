@@ -120,7 +120,7 @@ fn removing_the_last_pod_of_a_terminating_pvc_loses_its_data() {
     let two_pods = cluster(items);
     let expected = "PVC db/data is Terminating, and is deleted with its last pod";
     let pod = ("Pod", "db", "pg-0");
-let node = ("Node", "", "n1");
+    let node = ("Node", "", "n1");
     let set = ("StatefulSet", "db", "pg");
     for (action, (kind, namespace, name), is_last_of_two) in [
         (Operation::Pod(PodOperation::Delete), pod, false),

@@ -158,7 +158,7 @@ fn snapshots_with_one_driver_and_handle_are_one_copy() {
     let shared =
         |policy, driver| imported(taken(csi_volume(), "Retain"), "clone/s", policy, driver);
     let command = "kubectl delete ns clone";
-let loss = "PVC db/data loses its only backup";
+    let loss = "PVC db/data loses its only backup";
     let objects = shared("Delete", "topolvm.io");
     assert_explained(&objects, command, true, loss);
     assert_explained(

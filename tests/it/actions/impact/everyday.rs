@@ -37,7 +37,7 @@ fn of_release(name: &str, namespace: &str) -> Value {
 fn with_pvc(objects: Objects, key: &str, metadata: Value) -> Objects {
     let (namespace, name) = key.split_once('/').unwrap();
     let pv = format!("pv-{namespace}-{name}");
-let size = json!({"storage": "1Gi"});
+    let size = json!({"storage": "1Gi"});
     let pvc = json!({"metadata": metadata, "spec": {"volumeName": pv}, "status": {"phase": "Bound", "capacity": size}});
     let spec = json!({"capacity": size, "persistentVolumeReclaimPolicy": "Delete", "csi": {"driver": "topolvm.io"}, "claimRef": {"namespace": namespace, "name": name}});
     let volume = json!({"spec": spec, "status": {"phase": "Bound"}});
@@ -380,7 +380,7 @@ fn one_command_of_a_line_can_delete_the_backup_that_another_relies_on() {
         snapshot,
     ));
     let pvc = "kubectl delete pvc data -n day";
-let copy = "kubectl delete volumesnapshot copy -n day";
+    let copy = "kubectl delete volumesnapshot copy -n day";
     desk.assert_override(
         false,
         &[pvc, &format!("{pvc} && kubectl delete -f cm.yaml")],
@@ -454,7 +454,7 @@ fn an_effect_that_is_not_computed_is_called_unknown_and_no_approval_covers_it() 
             .file("redbutton/approved.txt", approved)
     };
     let exposed = objects("Delete");
-let kept = objects("Retain");
+    let kept = objects("Retain");
     for line in [
         "kubectl annotate app demo -n argocd argocd.argoproj.io/deletion-approved=now",
         "kubectl annotate pvc synced -n apps argocd.argoproj.io/sync-options-",

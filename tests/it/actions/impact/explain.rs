@@ -54,7 +54,7 @@ impl Objects {
     /// The JSON that the program prints for these objects.
     pub fn run(&self, arguments: &[&str]) -> Value {
         let dump = self.write();
-let home = tempfile::tempdir().unwrap();
+        let home = tempfile::tempdir().unwrap();
         let output = Command::new(env!("CARGO_BIN_EXE_redbutton"))
             .args(["--now", NOW, "--dump"])
             .arg(dump.path())

@@ -283,7 +283,7 @@ fn a_vm_offers_what_kubevirt_accepts() {
     ];
     let offered = |items: Vec<Value>| {
         let inventory = cluster(items);
-let vm = [ObjectRef::new(VM, "lab", "a")];
+        let vm = [ObjectRef::new(VM, "lab", "a")];
         let profile = Profile::default();
         let accepted = all.iter().filter(|(action, _)| {
             plan_operation(&inventory, &profile, *action, &vm, Time::now()).is_ok()

@@ -91,7 +91,7 @@ fn with_app(cluster: Cluster, status: Value) -> Cluster {
 /// A sync that has failed on one object.
 fn sync(phase: &str, (kind, name): (&str, &str), error: &str, resources: Value) -> Cluster {
     let revision = "b".repeat(40);
-let message = format!("one or more objects failed to apply, reason: {error}");
+    let message = format!("one or more objects failed to apply, reason: {error}");
     let result = json!({"kind": kind, "namespace": "shop", "name": name, "status": "SyncFailed", "hookPhase": "Failed", "message": error});
     let condition = json!({"type": "SyncError", "message": format!("Failed last sync attempt to [{revision}]: {message}")});
     with_app(

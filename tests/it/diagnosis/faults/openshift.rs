@@ -111,7 +111,7 @@ fn an_extension_or_a_catalog_fails_by_its_progressing_condition() {
         Cluster::healthy().add("olm.operatorframework.io/v1", kind, "tools", body)
     };
     let extension = "ClusterExtension";
-let catalog = "ClusterCatalog";
+    let catalog = "ClusterCatalog";
     let installed = ("Installed", "True", "Succeeded");
     for (kind, main, progressing) in [
         (

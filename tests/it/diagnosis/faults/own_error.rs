@@ -153,7 +153,7 @@ fn a_policy_blocks_an_address_that_is_no_pod_unless_a_rule_covers_it() {
             .swap_remove(0)
     };
     let lan = "192.0.2.40:5432: i/o timeout";
-let api = "172.30.0.1:443: i/o timeout";
+    let api = "172.30.0.1:443: i/o timeout";
     for (error, egress) in [
         (lan, json!([])),
         (lan, block("198.51.100.0/24", 5432)),

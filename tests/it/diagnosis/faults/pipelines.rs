@@ -36,7 +36,7 @@ fn run(cluster: Cluster, name: &str, seconds: i64, reason: &str, tasks: &[(&str,
         .patch("PipelineRun", name, outcome(reason));
     for (nth, (task, exit)) in (0..).zip(tasks) {
         let part = format!("{name}-{task}-{nth}");
-let seconds = seconds - 10 * nth;
+        let seconds = seconds - 10 * nth;
         let labels = json!({"tekton.dev/pipeline": "site", "tekton.dev/pipelineTask": task, "tekton.dev/taskRun": part});
         let reason = if *exit == 0 { "Succeeded" } else { "Failed" };
         cluster = cluster
@@ -82,7 +82,7 @@ fn the_pod_of_a_build_follows_its_build_or_else_the_next_pod() {
             "status": {"phase": phase},
         });
         let labels = json!({"openshift.io/build.name": name});
-let exit = phase != "Complete";
+        let exit = phase != "Complete";
         cluster
             .add("build.openshift.io/v1", "Build", name, build)
             .add("v1", "Pod", name, pod(&labels, seconds, exit.into()))

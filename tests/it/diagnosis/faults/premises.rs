@@ -46,7 +46,7 @@ fn a_false_premise_drops_a_match_and_a_true_one_confirms_nothing() {
 #[test]
 fn a_false_premise_drops_the_finding_of_a_rule() {
     let id = "app-error-unknown";
-let fields = "fix = ['f']\nunless = { privileged = 'true' }";
+    let fields = "fix = ['f']\nunless = { privileged = 'true' }";
     let cluster = crash("FATAL no luck\n");
     assert!(cause(&cluster, id, fields).is_some());
     let privileged = cluster.container("web", json!({"securityContext": {"privileged": true}}));

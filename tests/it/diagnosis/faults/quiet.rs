@@ -131,7 +131,7 @@ fn the_list_has_a_step_for_each_incident_and_one_line_for_the_platforms_logs() {
         );
     }
     let folder = tempfile::tempdir().unwrap();
-let home = tempfile::tempdir().unwrap();
+    let home = tempfile::tempdir().unwrap();
     cluster.write(folder.path());
     let output = std::process::Command::new(env!("CARGO_BIN_EXE_redbutton"))
         .args(["diagnose", "--now", Cluster::NOW, "--dump"])

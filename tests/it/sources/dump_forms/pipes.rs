@@ -7,7 +7,7 @@ use super::*;
 /// Returns what a command prints for this input, and asserts that it leaves no temporary file.
 fn piped(arguments: &[&str], input: &[u8]) -> String {
     let home = folder(&[]);
-let temporary = folder(&[]);
+    let temporary = folder(&[]);
     let mut child = Command::new(env!("CARGO_BIN_EXE_redbutton"))
         .args(arguments)
         .env_clear()

@@ -15,9 +15,9 @@ fn the_name_does_not_matter() {
 #[test]
 fn documents_are_found_among_other_text() {
     let a = pod("a");
-let b = pod("b");
+    let b = pod("b");
     let a_yaml = pod_yaml("a");
-let b_yaml = pod_yaml("b");
+    let b_yaml = pod_yaml("b");
     let indented: String = a_yaml.lines().map(|line| format!("    {line}\n")).collect();
     let watched = json!({"type": "ADDED", "object": b});
     let texts = [

@@ -205,7 +205,7 @@ fn running_change_stays_visible() {
 fn stop_key_stops_only_the_change_that_shows_the_hint() {
     let mut app = armed(Rules::default());
     let older = restart(&mut app);
-let newest = restart(&mut app);
+    let newest = restart(&mut app);
     let stops =
         |jobs: &[Job], id| matches!(jobs, [Job::StopChange(stopped_id)] if *stopped_id == id);
     assert!(stops(&key(&mut app, KeyCode::Char('X')), newest));

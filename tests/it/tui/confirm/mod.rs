@@ -332,7 +332,7 @@ fn a_long_command_is_confirmed_only_after_all_of_it_was_on_screen() {
     type_command(&mut app, &line);
     update(&mut app, Event::Quiet);
     let mut seen = drawn(&mut app, 80, 24);
-let mut pages = 1;
+    let mut pages = 1;
     while drawn(&mut app, 80, 24).contains("still to read") {
         update(&mut app, Event::Quiet);
         assert!(!runs(&key(&mut app, KeyCode::Char('y'))), "{seen}");

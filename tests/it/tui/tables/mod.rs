@@ -165,7 +165,7 @@ fn click_selects_a_row_or_sorts_by_a_column_header() {
     let column = line.chars().take_while(|c| *c != 'C').count();
     let click = |app: &mut App, x: usize, y: usize| {
         let x = u16::try_from(x).unwrap();
-let y = u16::try_from(y).unwrap();
+        let y = u16::try_from(y).unwrap();
         update(app, Event::Click(x, y));
         app.derive();
     };

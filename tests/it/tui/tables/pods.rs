@@ -17,7 +17,7 @@ fn pod(namespace: &str, name: &str, owner: &str, node: &str) -> Value {
 /// Returns a console on three pods with the same labels.
 fn shop() -> App {
     let metadata = json!({"namespace": "shop", "name": "web"});
-let labels = json!({"app": "web"});
+    let labels = json!({"app": "web"});
     let list = json!({"apiVersion": "v1", "kind": "List", "items": [
         {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": metadata, "spec": {"selector": {"matchLabels": labels}}},
         {"apiVersion": "v1", "kind": "Service", "metadata": metadata, "spec": {"selector": labels}},

@@ -150,7 +150,7 @@ async fn terminating_needs_the_operation_that_was_shown() {
 async fn actions_on_a_stale_busy_deleted_or_forbidden_application_fail() {
     let bench = ArgoFixture::open().await;
     let admin = user(&bench, "admin").await;
-let viewer = user(&bench, "viewer").await;
+    let viewer = user(&bench, "viewer").await;
     let all = [
         SYNC,
         Operation::App(AppOperation::Rollback(6)),

@@ -225,7 +225,7 @@ async fn add_vm_cases(world: &World, add: &mut impl FnMut(Operation, &'static st
         })
         .unwrap();
     let vm = path(migratable, VIRT, "virtualmachines");
-let vmi = path(migratable, VIRT, "virtualmachineinstances");
+    let vmi = path(migratable, VIRT, "virtualmachineinstances");
     add(Operation::Vm(VmOperation::Migrate), "VirtualMachine", &vm);
     add(
         Operation::Vm(VmOperation::Pause),

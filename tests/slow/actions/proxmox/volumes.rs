@@ -42,7 +42,7 @@ async fn a_rollback_needs_the_override_for_each_volume_that_the_backup_lacks() {
     .await;
     let inventory = read_once(&settings).await;
     let lost = DataAtRisk::Lost;
-let nothing = DataAtRisk::Nothing;
+    let nothing = DataAtRisk::Nothing;
     for (id, unsaved, text) in [
         (
             210,

@@ -94,7 +94,7 @@ fn first_step(scan: &Value, case: &Case) -> Result<String, String> {
 /// Takes the first step of a case, if that keeps its volume.
 fn keep_as_told(stage: &Stage<'_>, case: &Case) -> Result<(), String> {
     let step = first_step(&diagnose(stage), case)?;
-let pvc = case.pvc();
+    let pvc = case.pvc();
     if !step.contains(&format!("`redbutton volumes keep {pvc}`")) {
         return Err(step);
     }
@@ -110,7 +110,7 @@ fn commands(
 ) -> Vec<Option<Vec<String>>> {
     eventually(|| {
         let scan = diagnose(site.stage);
-let present = site.objects();
+        let present = site.objects();
         let command = |(case, error): (&Case, &Option<String>)| match error {
             Some(refusal) => Ok(Some(command_in(refusal))),
             None if present.is_kept(case) || !present.is_bound(case) => Ok(None),
@@ -198,9 +198,9 @@ fn an_ephemeral_volume_goes_by_itself(stage: &Stage<'_>) {
 /// Argo CD does not try a commit again, so after keeping the incident asks for a sync.
 fn a_sync_without_retries_takes_a_second_step(site: &Site<'_>, argocd: &ArgoCd) {
     let stage = site.stage;
-let cases = site.deploy(&[Way::Prune]);
+    let cases = site.deploy(&[Way::Prune]);
     let case = &cases[0];
-let app = &cases[0].namespace;
+    let app = &cases[0].namespace;
     let once =
         json!({"spec": {"syncPolicy": {"retry": {"limit": 1, "backoff": {"duration": "1s"}}}}});
     stage.run(&format!(
@@ -228,7 +228,7 @@ let app = &cases[0].namespace;
 /// The Application is Synced by then, and the refusal is of a PVC with the same name.
 fn a_second_forced_sync_waits_for_the_new_volume(site: &Site<'_>) {
     let stage = site.stage;
-let cases = site.deploy(&[Way::ForceWithReplace]);
+    let cases = site.deploy(&[Way::ForceWithReplace]);
     let case = &cases[0];
     site.delete(&cases);
     eventually(|| keep_as_told(stage, case));
@@ -267,7 +267,7 @@ fn rounds(rng: &mut Rng) -> Vec<(Vec<Way>, bool)> {
 
 fn no_way_loses_a_checksum(site: &Site<'_>) {
     let started = Instant::now();
-let mut all = Vec::new();
+    let mut all = Vec::new();
     for (ways, has_console) in rounds(&mut Rng::with_seed(soak::seed(1))) {
         let ended = round(site, &ways, has_console).into_iter();
         all.extend(ended.map(|(case, has_waited)| (case, has_console, has_waited)));
@@ -278,7 +278,7 @@ let mut all = Vec::new();
         );
     }
     let present = site.objects();
-let mut counts = BTreeMap::<_, Count>::new();
+    let mut counts = BTreeMap::<_, Count>::new();
     for (case, has_console, has_waited) in &all {
         let console = if *has_console { "open" } else { "closed" };
         let count = counts.entry((console, case.way)).or_default();
@@ -305,7 +305,7 @@ fn no_client_loses_a_volume_that_was_created_after_init() {
             return;
         };
         let stage = Stage::new(node);
-let runtime = tokio::runtime::Runtime::new().unwrap();
+        let runtime = tokio::runtime::Runtime::new().unwrap();
         let argocd = runtime.block_on(ArgoCd::start_for(assets, &node.kubeconfig));
         let site = Site::new(&stage);
         runtime.block_on(argocd.create_application(site.application("empty")));

@@ -215,7 +215,7 @@ fn rescue_from_a_forced_replacement(git: &GitOps<'_>) {
 
 fn patch_the_class(git: &GitOps<'_>) {
     let class = format!("sc/{}", git.stage.name);
-let checkout = git.repo.checkout();
+    let checkout = git.repo.checkout();
     let fix =
         |flag| User(git.stage).shell(&["fix", &class, flag, "--repo", checkout.to_str().unwrap()]);
     fix("--write");
@@ -399,7 +399,7 @@ fn the_same_bytes_come_back_after_a_prune_a_second_rebind_a_rename_and_damage() 
             return;
         };
         let stage = Stage::new(node);
-let runtime = tokio::runtime::Runtime::new().unwrap();
+        let runtime = tokio::runtime::Runtime::new().unwrap();
         let argocd = runtime.block_on(ArgoCd::start_for(assets, &node.kubeconfig));
         let git = &GitOps::new(&stage);
         runtime.block_on(argocd.create_application(git.application("root")));

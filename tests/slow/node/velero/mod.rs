@@ -115,7 +115,7 @@ fn a_deleted_namespace_is_restored_with_the_same_bytes() {
         let first = add_volume(node, "first");
         let namespace = node.deploy("ledger").ready();
         let name = &namespace.name;
-let pvc = format!("{}/data", namespace.name);
+        let pvc = format!("{}/data", namespace.name);
         let bytes: Vec<u8> = std::iter::repeat_with(|| fastrand::u8(..))
             .take(300_000)
             .collect();

@@ -58,7 +58,7 @@ fn every_deleted_pvc_comes_back_with_the_same_bytes() {
         }
         for lost in &all {
             let tenant = &lost.tenant;
-let step = lost.step;
+            let step = lost.step;
             let read = stage.read(&tenant.name, tenant.pvc());
             assert_eq!(read, lost.original.checksum, "{step:?}");
             if let Some(replacement) = &lost.replacement {
@@ -80,10 +80,10 @@ fn assert_volumes_are_really_deleted(stage: &Stage<'_>) {
 /// Fills the tenant's volume, and has the program delete its PVC.
 fn lose(tenant: Tenant<'_>, step: Step) -> Lost<'_> {
     let stage = tenant.stage;
-let name = &*tenant.name;
-let pvc = tenant.pvc();
+    let name = &*tenant.name;
+    let pvc = tenant.pvc();
     let user = User(stage);
-let original = stage.fill(name, pvc);
+    let original = stage.fill(name, pvc);
     match step.loss {
         Loss::DeletePvc => user.console(name, "pvc", pvc, |screen| screen.send(DELETE)),
         Loss::DeleteNamespace => {
@@ -141,8 +141,8 @@ fn settle(
     }: &Lost<'_>,
 ) {
     let stage = tenant.stage;
-let name = &*tenant.name;
-let pv = &*original.pv;
+    let name = &*tenant.name;
+    let pv = &*original.pv;
     let user = User(stage);
     assert!(
         original.is_intact(),

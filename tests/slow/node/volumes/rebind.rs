@@ -25,7 +25,7 @@ fn fill_and_keep(tenant: &Tenant<'_>) -> Written {
 
 fn delete_pvc(tenant: &Tenant<'_>, written: &Written) {
     let stage = tenant.stage;
-let name = &tenant.name;
+    let name = &tenant.name;
     stage.run(&match tenant.loss {
         Loss::Scale => format!("kubectl scale sts db -n {name} --replicas=0"),
         _ => format!("kubectl delete pvc data -n {name}"),

@@ -122,7 +122,7 @@ fn after_init_with_its_defaults_a_prune_a_deleted_namespace_and_a_deleted_pv_are
             app.rescue_from_diagnosis();
         }
         let name = &homeless.tenant.name;
-let pv = &homeless.written.pv;
+        let pv = &homeless.written.pv;
         stage.in_phase(name, &format!("pv/{pv}"), "Released");
         homeless.user().console(name, "pv", pv, take_offer);
         for app in [&pruned, &homeless, &without_pv, &replaced] {
@@ -140,7 +140,7 @@ fn a_kept_pv_that_is_deleted_in_use_comes_back_under_its_pod() {
         let stage = &Stage::new(node);
         let app = App::new(stage, 0, Loss::DeletePvc);
         let name = &app.tenant.name;
-let pv = &app.written.pv;
+        let pv = &app.written.pv;
         app.user()
             .shell(&["volumes", "keep", &format!("{name}/data")]);
         app.kubectl(&format!("delete pv/{pv} --wait=false"));
@@ -185,7 +185,7 @@ fn the_answer_keep_lets_an_approved_command_go_on() {
         stage.write("redbutton/approved.txt", "kubectl *\n");
         let app = App::new(stage, 0, Loss::DeletePvc);
         let name = &app.tenant.name;
-let pv = &app.written.pv;
+        let pv = &app.written.pv;
         app.kubectl("delete pvc data --wait=false");
         let line = format!("kubectl label pod --all -n {name} example.org/more=a");
         let mut screen = app.user().start(&["run", "--", &line]);

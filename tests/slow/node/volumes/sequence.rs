@@ -76,7 +76,7 @@ impl Step {
     fn new(rng: &mut Rng, loss: Loss) -> Self {
         let mut prompt = || rng.choice([Prompt::Console, Prompt::Shell]).unwrap();
         let rebind = prompt();
-let prompt = prompt();
+        let prompt = prompt();
         Self {
             loss,
             prompt,

@@ -57,9 +57,9 @@ impl<'a> Tenant<'a> {
     /// Creates a remote that applies what is pushed and prunes the rest, as a GitOps controller does.
     fn create_repository(&self) {
         let stage = self.stage;
-let name = &self.name;
+        let name = &self.name;
         let remote = self.path("remote.git");
-let checkout = self.path("checkout");
+        let checkout = self.path("checkout");
         stage.write(
             ".gitconfig",
             "[user]\nname = user\nemail = user@localhost\n",
@@ -89,14 +89,14 @@ let checkout = self.path("checkout");
 
     fn helm_upgrade(&self, has_pvc: bool) -> String {
         let name = &self.name;
-let chart = self.path("chart");
+        let chart = self.path("chart");
         format!("helm upgrade --install app {chart} -n {name} --set pvc={has_pvc}")
     }
 
     /// Lets the owner make the PVC, or take over the one that exists. Fails if the owner refuses it.
     pub fn deploy(&self) {
         let stage = self.stage;
-let name = &*self.name;
+        let name = &*self.name;
         let namespace =
             json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}});
         stage.apply(name, &[namespace]);
@@ -136,7 +136,7 @@ let name = &*self.name;
     /// Prepares the commands that lose the PVC, and returns them. An action has none.
     pub fn commands(&self, pv: &str) -> Vec<String> {
         let stage = self.stage;
-let name = &self.name;
+        let name = &self.name;
         let script = |more: &str| {
             let body = format!("kubectl delete pvc data -n {name}\n{more}");
             vec![stage.script(&format!("{name}/tidy.sh"), &body)]

@@ -130,7 +130,7 @@ impl<'a> TestApp<'a> {
     /// Creates the namespace and an Application with the sources in `spec`, and syncs it.
     async fn register(&self, mut spec: Value) {
         let cluster = &self.argo.cluster;
-let name = &self.name;
+        let name = &self.name;
         let namespace = json!({"metadata": {"name": name}});
         cluster.create("/api/v1/namespaces", namespace).await;
         spec["project"] = "default".into();

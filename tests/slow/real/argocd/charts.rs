@@ -43,7 +43,7 @@ async fn fix_the_selector(layout: fn(&ChartRepository, &str) -> [(&'static str, 
     let config = home.path().join("redbutton/config.toml");
     let mut config = std::fs::File::options().append(true).open(config).unwrap();
     let url = app.git(&["remote", "get-url", "origin"]);
-let checkout = app.checkout();
+    let checkout = app.checkout();
     let entry = format!("[[repository]]\nurl = {url:?}\ncheckout = {checkout:?}");
     writeln!(config, "{entry}").unwrap();
 

@@ -94,7 +94,7 @@ async fn argo_cd_agrees_with_the_hook_on_seeded_commits() {
         (KUSTOMIZATION, "resources:\n- web.yaml\n- widget.yaml\n"),
     ];
     let app = TestApp::with_files(&argo, "shop", "shop", &files).await;
-let home = tempfile::tempdir().unwrap();
+    let home = tempfile::tempdir().unwrap();
     let run = |words: &[&str]| run(&argo, &app, home.path(), words);
     assert_eq!(
         run(&[

@@ -154,7 +154,7 @@ async fn a_pruned_service_is_found_behind_a_merge_and_a_rewritten_history() {
         .set_auto_sync(serde_json::json!({"prune": true}))
         .await;
     let good = shop.read(WEB_FILE);
-let service = &WEB[WEB.rfind("---").unwrap()..];
+    let service = &WEB[WEB.rfind("---").unwrap()..];
 
     git("switch --create tidy");
     let commit = shop.commit(

@@ -31,7 +31,7 @@ async fn dialogs_in_a_terminal() {
 pub(super) fn home(argo: &ArgoCd, with_api: bool) -> tempfile::TempDir {
     let home = tempfile::tempdir().unwrap();
     let token = argo.token_file();
-let ca = argo.ca_file();
+    let ca = argo.ca_file();
     let mut config = String::new();
     if with_api {
         config = format!(

@@ -74,7 +74,7 @@ async fn a_wrong_selector_in_a_kustomize_base_is_fixed_from_the_console() {
     let config = home.path().join("redbutton/config.toml");
     let mut config = std::fs::File::options().append(true).open(config).unwrap();
     let url = app.git(&["remote", "get-url", "origin"]);
-let checkout = app.checkout();
+    let checkout = app.checkout();
     writeln!(
         config,
         "[[repository]]\nurl = {url:?}\ncheckout = {checkout:?}"

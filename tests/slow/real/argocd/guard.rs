@@ -24,7 +24,7 @@ const KUSTOMIZATION: &str = "namespace: infra\nresources:\n- settings.json\n";
 /// The controller is a process here. This is the workload that it would have.
 async fn declare_controller(argo: &ArgoCd) {
     let name = "argocd-application-controller";
-let labels = json!({"app": "controller"});
+    let labels = json!({"app": "controller"});
     let mut pod = pod_spec();
     pod["serviceAccountName"] = name.into();
     let spec = json!({"replicas": 0, "selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}, "spec": pod}});
@@ -125,7 +125,7 @@ async fn it_stays_out_of_git_if_its_commit_would_do_more() {
     let mut hook = config_map("migration", "1");
     hook["metadata"]["annotations"] = json!({"argocd.argoproj.io/hook": "PostSync"});
     let list = "infra/kustomization.yaml";
-let hook = hook.to_string();
+    let hook = hook.to_string();
     let with_hook = format!("{KUSTOMIZATION}- hook.json\n");
     let files = [
         (list, &*with_hook),

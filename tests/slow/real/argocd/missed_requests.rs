@@ -42,7 +42,7 @@ fn has_waiting_request(app: &DynamicObject) -> bool {
 
 async fn annotate_if_unchanged(apps: &Api<DynamicObject>, app: &DynamicObject) {
     let name = app.name_any();
-let version = app.resource_version();
+    let version = app.resource_version();
     let metadata = json!({"resourceVersion": version, "annotations": {"test/woken-at": version}});
     let patch = Patch::Merge(json!({"metadata": metadata}));
     if apps

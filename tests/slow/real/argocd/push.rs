@@ -54,7 +54,7 @@ async fn shop<'a>(argo: &'a ArgoCd, home: &Path, pvc: &str) -> TestApp<'a> {
     let config = home.join("redbutton/config.toml");
     let mut config = std::fs::File::options().append(true).open(config).unwrap();
     let url = app.git(&["remote", "get-url", "origin"]);
-let checkout = app.checkout();
+    let checkout = app.checkout();
     writeln!(
         config,
         "[[repository]]\nurl = {url:?}\ncheckout = {checkout:?}"

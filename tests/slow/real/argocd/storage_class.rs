@@ -31,7 +31,7 @@ async fn class(argo: &ArgoCd, app: &TestApp<'_>) -> Value {
 
 async fn fix(argo: &ArgoCd, app: &TestApp<'_>, flag: &str) -> Result<(), String> {
     let subject = format!("sc/{}", app.name);
-let checkout = app.checkout().to_str().unwrap();
+    let checkout = app.checkout().to_str().unwrap();
     let arguments = ["fix", &subject, flag, "--repo", checkout];
     let output = redbutton(&argo.cluster, "admin", &arguments).await;
     output
@@ -110,7 +110,7 @@ async fn no_later_sync_recreates_it() {
     let app = deploy(&argo, "console", "Delete", "Prune=false").await;
     let home = tempfile::tempdir().unwrap();
     let url = app.git(&["remote", "get-url", "origin"]);
-let checkout = app.checkout();
+    let checkout = app.checkout();
     let config = format!("[[repository]]\nurl = {url:?}\ncheckout = {checkout:?}\n");
     std::fs::create_dir(home.path().join("redbutton")).unwrap();
     std::fs::write(home.path().join("redbutton/config.toml"), config).unwrap();

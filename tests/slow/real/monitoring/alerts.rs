@@ -69,7 +69,7 @@ async fn a_firing_alert_joins_its_incident_and_suppressed_ones_stay_out() {
     let prometheus = programs.prometheus(folder, &config).await;
     wait_for_alerts(&alertmanager, 5).await;
     let first = &prometheus.url;
-let second = &alertmanager.url;
+    let second = &alertmanager.url;
     configure(
         &cluster,
         &format!("[prometheus]\nurl = '{first}'\n[alertmanager]\nurl = '{second}'\n"),

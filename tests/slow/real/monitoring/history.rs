@@ -134,7 +134,7 @@ async fn a_filling_volume_gets_its_date_and_every_query_returns_the_expected_val
     let cluster = Cluster::start(&assets).await;
     populate(&cluster).await;
     let folder = cluster.folder.path();
-let now = Timestamp::now();
+    let now = Timestamp::now();
     programs.backfill(folder, &series::all(now.as_second()));
     let prometheus = programs.prometheus(folder, &json!({})).await;
     configure(

@@ -27,7 +27,7 @@ async fn json_report(cluster: &Cluster, user: &str) -> Value {
 /// Sets the status of an object, as its kubelet or controller would.
 async fn set_status(cluster: &Cluster, path: &str, status: Value) {
     let path = format!("{path}/status");
-let patch = json!({"status": status});
+    let patch = json!({"status": status});
     let merge = "application/merge-patch+json";
     cluster
         .request("PATCH", &path, merge, &patch)

@@ -20,7 +20,7 @@ impl Samples {
         let labels = labels.replace('\'', "\"");
         for offset in ((days.start * DAY) as i64..(days.end * DAY) as i64).step_by(INTERVAL) {
             let value = value(offset as f64 / DAY);
-let at = self.now + offset;
+            let at = self.now + offset;
             writeln!(self.text, "{name}{{{labels}}} {value} {at}").unwrap();
         }
     }

@@ -50,7 +50,7 @@ async fn a_silence_covers_the_alerts_that_were_shown_and_no_others() {
     fire(&api, json!({"alertname": "DiskFailing", "path": "/"})).await;
     let folder = world.folder.path();
     let config = folder.join("real.toml");
-let kubeconfig = folder.join("kubeconfig");
+    let kubeconfig = folder.join("kubeconfig");
     std::fs::write(&config, format!("[alertmanager]\nurl = '{}'\n", server.url)).unwrap();
     let arguments = ["--config", config.to_str().unwrap()];
     let screen = &mut Screen::with_kubeconfig(&arguments, folder, Some(&kubeconfig));
@@ -124,7 +124,7 @@ async fn transcript(api: &Alertmanager) -> Vec<Value> {
         }
         let (status, response) = api.request("POST", SILENCES, Some(&body)).await;
         let silences = api.list(SILENCES).await;
-let alerts = api.list(ALERTS).await;
+        let alerts = api.list(ALERTS).await;
         let mut silences = silences.iter();
         let Some(stored) = silences.find(|one| one["id"] == response["silenceID"]) else {
             seen.push(json!([status, response]));

@@ -47,7 +47,7 @@ impl KubeconfigFixture {
 async fn client_certificate_is_presented() {
     let fixture = KubeconfigFixture::shared();
     let servers = tls_proxy::Authority::new("servers");
-let clients = tls_proxy::Authority::new("clients");
+    let clients = tls_proxy::Authority::new("clients");
     let port = fixture.start_proxy(&servers, Some(&clients), None).await;
     let (certificate, key) = clients.sign("lab-admin");
     std::fs::write(fixture.path("me.pem"), certificate.pem()).unwrap();
@@ -81,7 +81,7 @@ async fn expired_oidc_token_is_refreshed() {
         .await;
     let form_fields = Arc::new(Mutex::new(Vec::<(String, String)>::new()));
     let recorder = form_fields.clone();
-let issued = fresh.clone();
+    let issued = fresh.clone();
     let provider = Router::new().route(
         "/token",
         post(async move |form: String| {

@@ -36,13 +36,13 @@ impl Setup {
         let cluster = tls_proxy::Authority::new("cluster");
         let authority = tls_proxy::Authority::new("provider");
         let issued = tls_proxy::token(3600);
-let expired = tls_proxy::token(-60);
+        let expired = tls_proxy::token(-60);
         let port = fixture
             .start_proxy(&cluster, None, Some(issued.clone()))
             .await;
         let refreshes = Arc::new(AtomicUsize::new(0));
         let count = refreshes.clone();
-let id_token = issued.clone();
+        let id_token = issued.clone();
         let exchange = async move |form: String| {
             let used = count.fetch_add(1, Ordering::SeqCst);
             if !form.contains(&format!("refresh_token=r{used}")) {
@@ -105,7 +105,7 @@ async fn only_the_tokens_change_in_the_file_that_defines_the_user() {
     std::fs::write(&setup.kubeconfig, &before).unwrap();
     std::fs::set_permissions(&setup.kubeconfig, PermissionsExt::from_mode(0o640)).unwrap();
     let first = setup.fixture.path("first");
-let link = setup.fixture.path("link");
+    let link = setup.fixture.path("link");
     std::fs::write(&first, "current-context: c\n").unwrap();
     std::os::unix::fs::symlink(&setup.kubeconfig, &link).unwrap();
     let files = format!("{}:{}", first.display(), link.display());

@@ -32,7 +32,7 @@ async fn proxy(protocol: Protocol) -> (String, mpsc::UnboundedReceiver<String>) 
     tokio::spawn(async move {
         while let Ok((client, _)) = listener.accept().await {
             let tx = tx.clone();
-let protocol = protocol.clone();
+            let protocol = protocol.clone();
             tokio::spawn(async move {
                 match protocol {
                     Protocol::Http => tunnel(client, tx).await,

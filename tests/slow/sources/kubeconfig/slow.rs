@@ -60,7 +60,7 @@ pub(super) async fn doctor_at(
     options: &[&str],
 ) -> (i32, String) {
     let home = tempfile::tempdir().unwrap();
-let url = server.url();
+    let url = server.url();
     let kubeconfig = format!(
         "current-context: media/api:6443/me
 clusters: [{{name: c, cluster: {{server: '{url}'}}}}]

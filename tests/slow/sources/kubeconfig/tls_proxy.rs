@@ -91,7 +91,7 @@ pub async fn serve(authority: &Authority, clients: Option<&Authority>, service: 
     tokio::spawn(async move {
         while let Ok((stream, _)) = listener.accept().await {
             let acceptor = acceptor.clone();
-let service = TowerToHyperService::new(service.clone());
+            let service = TowerToHyperService::new(service.clone());
             tokio::spawn(async move {
                 // The handshake fails if a required client certificate is missing.
                 if let Ok(stream) = acceptor.accept(stream).await {
@@ -123,8 +123,8 @@ pub fn auth_proxy(
         .unwrap();
     Router::new().fallback_service(service_fn(move |request: Request| {
         let client = client.clone();
-let lab = lab.clone();
-let admin = admin.clone();
+        let lab = lab.clone();
+        let admin = admin.clone();
         let authorization = request.headers().get(header::AUTHORIZATION);
         let shown = authorization.map(|shown| shown.to_str().unwrap().to_owned());
         let authorized = required_token

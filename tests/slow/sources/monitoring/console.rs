@@ -28,7 +28,7 @@ fn open(home: &Home) -> Screen {
 #[tokio::test(flavor = "multi_thread")]
 async fn alerts_leave_and_return_with_their_context() {
     let home = Home::new();
-let server = MockServer::start(one_alert).await;
+    let server = MockServer::start(one_alert).await;
     home.configure(OFF, &(url(&server.url()) + "contexts = ['admin']"));
     let mut screen = open(&home);
     screen.wait("DiskFailing");
@@ -48,14 +48,14 @@ let server = MockServer::start(one_alert).await;
 #[tokio::test(flavor = "multi_thread")]
 async fn a_server_that_fails_is_shown_as_stale_until_it_recovers() {
     let home = Home::new();
-let is_down = Arc::new(AtomicBool::new(false));
+    let is_down = Arc::new(AtomicBool::new(false));
     let fails = is_down.clone();
     let server = MockServer::start(move |request| match fails.load(Ordering::SeqCst) {
         true => Response::Status(503, String::new()),
         false => one_alert(request),
     });
     let server = server.await;
-let hanging = MockServer::start(|_| Response::Hang).await;
+    let hanging = MockServer::start(|_| Response::Hang).await;
     home.configure(&url(&hanging.url()), &url(&server.url()));
     let mut screen = open(&home);
     for expected in [

@@ -13,7 +13,7 @@ use crate::support::{
 #[tokio::test(flavor = "multi_thread")]
 async fn a_capture_has_the_alerts_masked_in_format_1() {
     let home = Home::new();
-let server = MockServer::start(one_alert).await;
+    let server = MockServer::start(one_alert).await;
     home.configure(OFF, &url(&server.url()));
     let capture = home.path().join("capture");
     let folder = capture.to_str().unwrap();

@@ -64,7 +64,7 @@ async fn each_failure_is_named_and_the_rest_of_the_report_stays() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_command_that_shows_no_alerts_asks_for_none() {
     let home = Home::new();
-let server = MockServer::start(one_alert).await;
+    let server = MockServer::start(one_alert).await;
     home.configure(&url(&server.url()), &url(&server.url()));
     for command in ["policy", "timeline"] {
         assert!(!home.run(&[command]).await.stdout.is_empty());
@@ -75,7 +75,7 @@ let server = MockServer::start(one_alert).await;
 #[tokio::test(flavor = "multi_thread")]
 async fn without_alertmanager_the_firing_alerts_of_prometheus_count() {
     let home = Home::new();
-let server = MockServer::start(one_alert).await;
+    let server = MockServer::start(one_alert).await;
     home.configure(&url(&server.url()), &url(DOWN));
     let (report, _) = home.report(&[]).await;
     assert_eq!(names(&report["alerts"]["firing"]), ["DiskFailing"]);

@@ -46,7 +46,7 @@ async fn a_url_gets_only_its_own_credentials_below_its_prefix() {
 #[tokio::test(flavor = "multi_thread")]
 async fn the_cluster_token_is_sent_on_request_and_only_to_a_trusted_server() {
     let home = Home::new();
-let server = MockServer::start_tls(one_alert).await;
+    let server = MockServer::start_tls(one_alert).await;
     let section = url(&server.url()) + CLUSTER_TOKEN;
     home.configure(&section, OFF);
     let found = source(&home.report(&[]).await.0, "prometheus");
@@ -77,7 +77,7 @@ let server = MockServer::start_tls(one_alert).await;
 #[tokio::test(flavor = "multi_thread")]
 async fn a_redirect_is_not_followed() {
     let home = Home::new();
-let target = MockServer::start(one_alert).await;
+    let target = MockServer::start(one_alert).await;
     let location = format!("{}/api/v2/alerts", target.url());
     let server = MockServer::start(move |_| Response::Redirect(location.clone())).await;
     home.configure(OFF, &(url(&server.url()) + TOKEN));
@@ -89,7 +89,7 @@ let target = MockServer::start(one_alert).await;
 #[tokio::test(flavor = "multi_thread")]
 async fn a_missing_secret_is_reported_and_nothing_is_sent() {
     let home = Home::new();
-let server = MockServer::start(one_alert).await;
+    let server = MockServer::start(one_alert).await;
     home.configure(
         OFF,
         &(url(&server.url()) + "token = { file = '~/missing' }"),
@@ -110,7 +110,7 @@ let server = MockServer::start(one_alert).await;
 #[tokio::test(flavor = "multi_thread")]
 async fn a_context_with_a_client_certificate_is_told_that_it_has_no_token() {
     let home = Home::new();
-let server = MockServer::start_tls(one_alert).await;
+    let server = MockServer::start_tls(one_alert).await;
     let made = rcgen::generate_simple_self_signed(["admin".to_owned()]).unwrap();
     let write = |name: &str, text: &str| std::fs::write(home.path().join(name), text).unwrap();
     write("admin.crt", &made.cert.pem());

@@ -21,7 +21,7 @@ struct Home {
 impl Home {
     fn new() -> Self {
         let lab = shared_lab::without_faults();
-let folder = tempfile::tempdir().unwrap();
+        let folder = tempfile::tempdir().unwrap();
         lab.write_files(folder.path()).unwrap();
         std::fs::create_dir(folder.path().join("redbutton")).unwrap();
         Self { _lab: lab, folder }

@@ -133,7 +133,7 @@ fn run_on_servers(live: &Live, is_selected: impl Fn(&str) -> bool) -> (TempDir, 
     let home = tempfile::tempdir().unwrap();
     let file = |name| live.session.file_path(name);
     let config = file("config.toml");
-let kubeconfig = file("kubeconfig");
+    let kubeconfig = file("kubeconfig");
     let options = [("--config", &*config), ("--kubeconfig", &*kubeconfig)];
     let mut leaks = Leaks::default();
     let printed = run_all(&lines, home.path(), &options, &mut leaks);

@@ -30,7 +30,7 @@ fn no_table_details_or_timeline_shows_a_secret() {
     let mut app = app_on(dump::read(folder.path()).unwrap(), theme("dark"));
     let kinds = Kind::ALL.iter().map(|kind| kind.resource().plural);
     let mut leaks = Leaks::default();
-let mut shown = String::new();
+    let mut shown = String::new();
     for table in kinds.chain(["incidents", "symptoms", "timeline", "policy"]) {
         for keys in ["", "<enter>", "t", "0"] {
             press(&mut app, &format!("<esc>0:{table}<enter>{keys}"));
@@ -118,7 +118,7 @@ fn typed_commands_leave_no_secret_on_the_screen_or_in_the_journal() {
     session.screen.resize(120, 220);
     let pretty = |object: Value| format!("{object:#}");
     let pod = pretty(pod());
-let config_map = pretty(config_map());
+    let config_map = pretty(config_map());
     session.screen.break_glass("rotating");
     for (command, output, expected) in [
         ("get secret a -o yaml", SECRET_YAML, "blob: ***"),

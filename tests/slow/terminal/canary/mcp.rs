@@ -64,7 +64,7 @@ fn call_all(options: &[&Path]) -> String {
     let options = [options, &[Path::new("--read-secrets")]].concat();
     let mut client = Client::with_env(&options, &env);
     let mut leaks = Leaks::default();
-let mut all = String::new();
+    let mut all = String::new();
     leaks.search("initialize", &client.server.to_string());
     for tool in client.tools() {
         let name = tool["name"].as_str().unwrap();

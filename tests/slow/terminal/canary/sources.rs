@@ -130,7 +130,7 @@ pub struct Live {
 impl Live {
     pub fn open() -> Self {
         let runtime = Runtime::new().unwrap();
-let folder = tempfile::tempdir().unwrap();
+        let folder = tempfile::tempdir().unwrap();
         let alerts = runtime.block_on(MockServer::start(alertmanager));
         let host = runtime.block_on(MockServer::start_tls(proxmox));
         let [ca, token] = ["ca.pem", "token"].map(|name| folder.path().join(name));

@@ -54,7 +54,7 @@ fn missing() {
     let path = std::env::var("PATH").unwrap();
     session.script("git", &format!("PATH='{path}'; exec git \"$@\""));
     let config = session.file_path("config.toml");
-let kubeconfig = session.file_path("kubeconfig");
+    let kubeconfig = session.file_path("kubeconfig");
     let state = session.state.path();
     let mut command = program(
         &["--config", config.to_str().unwrap(), "overview", "-A"],

@@ -56,7 +56,7 @@ fn assert_outcome(mut session: Session, (label, text): (&str, &str), silences: u
 /// Waits until Alertmanager has an alert with this label, or no longer has one.
 fn wait_for_alert(session: &Session, (name, value): (&str, &str), fires: bool) -> Option<Value> {
     let server = alertmanager(session);
-let deadline = Instant::now() + TIMEOUT;
+    let deadline = Instant::now() + TIMEOUT;
     loop {
         let alerts = session.runtime.block_on(server.list("/api/v2/alerts"));
         let found = alerts.iter().find(|alert| alert["labels"][name] == value);
@@ -89,7 +89,7 @@ fn silenced_by_another_user() {
     let session = ready();
     let labels = wait_for_alert(&session, ("alertname", ALERT), true).unwrap();
     let server = alertmanager(&session);
-let body = silence(&labels);
+    let body = silence(&labels);
     let request = server.request("POST", SILENCES, Some(&body));
     assert_eq!(session.runtime.block_on(request).0, 200);
     assert_outcome(session, ("failed", "has the same matchers"), 0);

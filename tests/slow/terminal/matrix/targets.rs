@@ -158,7 +158,7 @@ impl Subject {
             Snapshot => {
                 let nth = usize::from(name != TWINS[0]);
                 let pvc = Claim.location().2[nth];
-let class = ["lvms-vg1", "truenas-nfs"][nth];
+                let class = ["lvms-vg1", "truenas-nfs"][nth];
                 let spec = json!({"volumeSnapshotClassName": class, "source": {"persistentVolumeClaimName": pvc}});
                 ("snapshot.storage.k8s.io/v1", "VolumeSnapshot", spec)
             }
@@ -275,7 +275,7 @@ let class = ["lvms-vg1", "truenas-nfs"][nth];
         }
         let object = session.get(&self.path(name)).unwrap_or_default();
         let meta = &object["metadata"];
-let status = &object["status"];
+        let status = &object["status"];
         let related = match self {
             CronJob => json!(session.list(JOBS).len()),
             ExternalSecret => meta["annotations"]["force-sync"].clone(),

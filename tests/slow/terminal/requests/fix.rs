@@ -20,14 +20,14 @@ fn a_fix_is_done_when_the_user_has_pushed_it() {
     }
     let home = tempfile::tempdir().unwrap();
     let state = home.path();
-let folder = home.path().join("lab");
+    let folder = home.path().join("lab");
     let mut lab = Screen::open(
         &["lab", "serve", "--git", "--dir", folder.to_str().unwrap()],
         state,
     );
     lab.wait("checkout: ");
     let config = folder.join("config.toml");
-let kubeconfig = folder.join("kubeconfig");
+    let kubeconfig = folder.join("kubeconfig");
     let options = ["--config", config.to_str().unwrap()];
     let mut screen = Screen::with_kubeconfig(&options, state, Some(&kubeconfig));
     screen.wait("blocks ");

@@ -93,7 +93,7 @@ fn a_request_takes_no_key_and_passes_glass_and_confirmation() {
 
     // `oc project` adds a context, which takes the same requests.
     let kubeconfig = session.file_path("kubeconfig");
-let added = "homer/lab:6443/admin";
+    let added = "homer/lab:6443/admin";
     let contexts = std::fs::read_to_string(&kubeconfig).unwrap()
         + &format!("- {{name: '{added}', context: {{cluster: lab, user: lab-admin}}}}\n");
     std::fs::write(kubeconfig, contexts).unwrap();

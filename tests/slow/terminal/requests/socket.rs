@@ -18,7 +18,7 @@ fn send(socket: &Path, line: &str) -> (BufReader<UnixStream>, String) {
     stream.set_read_timeout(Some(TIMEOUT)).unwrap();
     stream.write_all(format!("{line}\n").as_bytes()).unwrap();
     let mut connection = BufReader::new(stream);
-let mut answer = String::new();
+    let mut answer = String::new();
     connection.read_line(&mut answer).unwrap();
     (connection, answer)
 }

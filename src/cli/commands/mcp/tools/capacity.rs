@@ -33,9 +33,9 @@ impl ReadTool for Capacity {
     async fn run(self, call: &mut Call<'_>) -> Result<String, ToolError> {
         call.prefer(self.namespace);
         let ctx = &call.ctx;
-let snapshot = &call.snapshot;
+        let snapshot = &call.snapshot;
         let inventory = &snapshot.inventory;
-let profile = &ctx.profile;
+        let profile = &ctx.profile;
         if let Some(reason) = snapshot.unread(&[Kind::Node, Kind::Pod]) {
             let advice = "Capacity needs all nodes and pods. `overview` shows what can be read.";
             return Err(ToolError::new(reason, advice));

@@ -43,7 +43,7 @@ impl ReadTool for Diagnose {
         let object = call.find(&subject).await?;
         let mut diagnosis = diagnose(call, &object).await?;
         let ctx = &call.ctx;
-let inventory = &call.snapshot.inventory;
+        let inventory = &call.snapshot.inventory;
         journal::add_history(&journal::history(ctx), &mut diagnosis, None, ctx.now());
         let mut answer = text(&diagnosis, inventory, None);
         if diagnosis.fault {
@@ -104,7 +104,7 @@ impl ReadTool for EvidenceTool {
     async fn run(self, call: &mut Call<'_>) -> Result<String, ToolError> {
         call.prefer(self.namespace);
         let object = call.find(&self.subject).await?;
-let runbooks = call.runbooks().await;
+        let runbooks = call.runbooks().await;
         let evidence = evidence::collect(&call.ctx, &mut call.snapshot, &runbooks, &object).await;
         Ok(evidence.ok_or_else(|| no_diagnosis(&object))?.markdown())
     }

@@ -82,7 +82,11 @@ async fn list(
         None => {
             let only = call.select(namespace)?;
             let api_kind = call.snapshot.inventory.api_kind(kind);
-            let only = if api_kind.is_none_or(|kind| kind.namespaced) { only } else { None };
+            let only = if api_kind.is_none_or(|kind| kind.namespaced) {
+                only
+            } else {
+                None
+            };
             of_cluster(&mut call.snapshot, kind, only.as_deref()).await
         }
     };
@@ -108,7 +112,7 @@ async fn list(
 /// Adds the backup status to the state of each bound PVC.
 fn add_backups(call: &Call<'_>, rows: &mut [(ObjectRef, String)]) {
     let inventory = &call.snapshot.inventory;
-let max_age_days = call.ctx.profile.backup_max_age_days;
+    let max_age_days = call.ctx.profile.backup_max_age_days;
     let backups = Backups::new(inventory, max_age_days, call.snapshot.now);
     for (object, state) in rows {
         let pvc = inventory.claims.get(&object.key);
@@ -222,7 +226,7 @@ fn of_proxmox(inventory: &Inventory, kind: &str) -> Option<Listing> {
         return None;
     }
     let mut rows = Vec::new();
-let mut gaps = Vec::new();
+    let mut gaps = Vec::new();
     for (installation, state) in inventory.proxmox.iter() {
         let guests = state.guests.iter().map(|guest| {
             let state = format!("{} {} on {}", guest.name, guest.status, guest.node);

@@ -49,7 +49,7 @@ impl ReadTool for Timeline {
             changes.retain(|change| concerns(inventory, &change.object, only));
         }
         let count = counted(changes.len(), "change");
-let now = call.snapshot.now;
+        let now = call.snapshot.now;
         let mut lines = vec![format!("{count} until {now:.0}")];
         let unread = call.snapshot.unread_if_expected(&[Kind::Event]);
         lines.extend(unread.map(|reason| format!("Not read: {reason}")));

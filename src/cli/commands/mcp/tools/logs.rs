@@ -108,8 +108,11 @@ impl Logs {
         if let Some(container) = &self.container {
             keys.retain(|key| *key.container == **container);
         }
-        let unread = if snapshot.inventory.is_dump() || is_proxmox_kind(&object.kind) { None } else { snapshot
-            .unread(&[Kind::Pod]) };
+        let unread = if snapshot.inventory.is_dump() || is_proxmox_kind(&object.kind) {
+            None
+        } else {
+            snapshot.unread(&[Kind::Pod])
+        };
         let object = object.short();
         match (keys.is_empty(), names.is_empty()) {
             (false, _) => Ok(keys),
@@ -128,8 +131,8 @@ impl Logs {
     fn section(&self, logs: &LogBook, key: &LogKey, tail: usize) -> String {
         let run = if key.previous { ", previous run" } else { "" };
         let namespace = &key.namespace;
-let pod = &key.pod;
-let container = &key.container;
+        let pod = &key.pod;
+        let container = &key.container;
         let title = format!("== pod/{namespace}/{pod}, container {container}{run}");
         let text = match logs.at(key).unwrap_or(Err("not collected")) {
             Ok(text) => text,
@@ -153,7 +156,7 @@ let container = &key.container;
             ""
         };
         let count = shown.len();
-let total = counted(lines.len(), noun);
+        let total = counted(lines.len(), noun);
         format!(
             "{title}: the last {count} of {total}{older}\n{}",
             shown.join("\n")

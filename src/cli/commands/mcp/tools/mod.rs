@@ -101,7 +101,8 @@ fn answer<T: ReadTool>(shared: &Shared, arguments: JsonObject) -> Answer<'_> {
 
 /// Returns the schema of a tool's arguments. It has no references, which some clients do not follow.
 pub(super) fn schema<T: JsonSchema>() -> JsonObject {
-    let settings = SchemaSettings::draft2020_12().with(|settings| settings.inline_subschemas = true);
+    let settings =
+        SchemaSettings::draft2020_12().with(|settings| settings.inline_subschemas = true);
     let mut schema = settings.into_generator().into_root_schema_for::<T>();
     let mut fields = std::mem::take(schema.ensure_object());
     fields.retain(|name, _| name != "title" && name != "description");

@@ -40,10 +40,10 @@ pub(super) async fn report(call: &mut Call<'_>, depth: Depth<'_>) -> String {
     let runbooks = call.runbooks().await;
     let scan = investigate::scan(&call.ctx, &mut call.snapshot, &runbooks, depth).await;
     let ctx = &call.ctx;
-let snapshot = &call.snapshot;
+    let snapshot = &call.snapshot;
     let alerts = Alerts::link(&snapshot.inventory, &scan.incidents);
     let alerts = alerts.as_ref();
-let only = ctx.globals.namespace.as_deref();
+    let only = ctx.globals.namespace.as_deref();
     let incidents = collect::selected(&snapshot.inventory, &scan, alerts, only);
     let text = print::text(&collect::report(snapshot, ctx, &scan, &incidents, alerts));
     // a client has no flags
@@ -64,9 +64,9 @@ impl ReadTool for Policy {
 
     async fn run(self, call: &mut Call<'_>) -> Result<String, ToolError> {
         let namespace = call.select(self.namespace)?;
-let snapshot = &call.snapshot;
+        let snapshot = &call.snapshot;
         let inventory = snapshot.inventory.clone();
-let reader = snapshot.reader();
+        let reader = snapshot.reader();
         Ok(policy::text(&Located {
             judgement: evaluate(&call.ctx, inventory, reader, namespace, snapshot.now).await,
             sources: Vec::new(),

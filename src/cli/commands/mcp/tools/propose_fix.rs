@@ -49,7 +49,7 @@ impl ReadTool for ProposeFix {
             (cause, []) => for_cause(call, &fixer, &object, cause).await?,
             (None, values) => {
                 let inventory = &call.snapshot.inventory;
-let reason = "The values were given.";
+                let reason = "The values were given.";
                 let proposal = fixer.propose_values(inventory, &object, values, reason);
                 let advice = "Compare the paths and values with the manifest that `get` returns.";
                 proposal.await.map_err(|err| ToolError::new(err, advice))?
@@ -109,7 +109,7 @@ async fn for_cause(
         ));
     };
     let cause = FixSubject::Cause(diagnosis.into(), index);
-let runbooks = call.runbooks().await;
+    let runbooks = call.runbooks().await;
     let snapshot = &call.snapshot;
     let proposal = fixer.propose(&snapshot.inventory, &runbooks, &cause, snapshot.now);
     proposal

@@ -62,10 +62,13 @@ fn grid(
     levels: &Levels,
     includes: impl Fn(&ObjectRef, Level) -> bool,
 ) -> Grid {
-    let names = table
-        .columns
-        .iter()
-        .map(|(name, is_number)| if is_number {format!(">{name}")} else {(*name).to_owned()});
+    let names = table.columns.iter().map(|(name, is_number)| {
+        if *is_number {
+            format!(">{name}")
+        } else {
+            (*name).to_owned()
+        }
+    });
     let names: Vec<String> = names.collect();
     let names = once("")
         .chain(names.iter().map(String::as_str))

@@ -124,13 +124,15 @@ fn search<'a>(
             }
         }
     }
-if is_final { pending.extend(unplaced()); }
+    if is_final {
+        pending.extend(unplaced());
+    }
 }
 
 #[test]
 fn no_order_leaves_a_proven_pod_pending_and_most_safe_pods_are_proven() {
     let mut safe = 0;
-let mut proven = 0;
+    let mut proven = 0;
     for seed in 0..600 {
         let rng = &mut Rng::with_seed(seed);
         let mut inventory = Inventory::new();

@@ -67,7 +67,11 @@ fn paths(pod: &Pod, container: &Container, error: &ErrorText) -> Vec<Evidence> {
         let own = mounts::all(pod, container)
             .filter(|mounted| !mounted.mount.path.starts_with("/var/run/secrets/"));
         let own: Vec<String> = own.map(|mounted| mounted.evidence().quote).collect();
-        let others = if own.is_empty() {"the container mounts no volume".into()} else {format!("the container mounts {}", join_truncated(&own, MAX_NAMES))};
+        let others = if own.is_empty() {
+            "the container mounts no volume".into()
+        } else {
+            format!("the container mounts {}", join_truncated(&own, MAX_NAMES))
+        };
         let place = format!("spec.containers[{}].volumeMounts", container.name);
         field(
             &pod.reference(),

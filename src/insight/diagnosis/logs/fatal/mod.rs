@@ -43,13 +43,15 @@ pub(crate) fn find(lines: &[(&str, Role)]) -> Option<std::ops::Range<usize>> {
         .filter(|at| !matches!(lines[*at], (_, Role::Frame)))
         .take(WINDOW)
         // The other programs of a container may go on after one of them has died.
-        .filter(|at| *at >= outlived || matches!(lines[*at], (_, Role::Fatal)) || ends_worker(lines, *at))
+        .filter(|at| {
+            *at >= outlived || matches!(lines[*at], (_, Role::Fatal)) || ends_worker(lines, *at)
+        })
         .collect();
     let last = |wanted: &dyn Fn(&str, Role) -> bool| {
         let mut candidates = recent.iter().copied();
         candidates.find(|at| {
-        let (text, role) = lines[*at];
-        wanted(text, role) && !announces_end(text)
+            let (text, role) = lines[*at];
+            wanted(text, role) && !announces_end(text)
         })
     };
     // Spring Boot describes some failures instead of printing their trace.
@@ -126,7 +128,9 @@ fn root_cause(lines: &[(&str, Role)], mut at: usize) -> usize {
             let (text, role) = lines[*at];
             role == Role::Frame && !text.starts_with("The above exception was the direct cause")
         });
-        let linked = above.next().filter(|at| matches!(lines[*at], (_, Role::Frame)));
+        let linked = above
+            .next()
+            .filter(|at| matches!(lines[*at], (_, Role::Frame)));
         match linked.and_then(|_| above.find(|at| matches!(lines[*at], (_, Role::Exception)))) {
             Some(cause) => at = cause,
             None => return at,

@@ -49,7 +49,11 @@ pub(crate) fn outlived_before(lines: &[(&str, Role)], fatal: usize) -> usize {
     let above = &lines[..fatal];
     let (text, role) = lines[fatal];
     let separated = last_before(above, BEFORE_ERROR, BARE_LINE);
-    if has_own_reason(text, role) {separated.max(last_before(above, RECORD, 0))} else {separated}
+    if has_own_reason(text, role) {
+        separated.max(last_before(above, RECORD, 0))
+    } else {
+        separated
+    }
 }
 
 /// Whether a fatal error is an exception with a type. Any other may only sum up the errors above it.

@@ -48,7 +48,7 @@ pub(crate) fn server(cx: &mut Context<'_>) {
             cx.findings.add(finding);
         }
         let cause = causes::ARGOCD_REPO_SERVER_DOWN;
-let before = cx.findings.mark();
+        let before = cx.findings.mark();
         if server.ready == 0 {
             cx.support(cause, &[workloads::counts(&server)]);
         }
@@ -60,7 +60,7 @@ let before = cx.findings.mark();
         for running in workloads::pods_of(cx, &server) {
             oom_killed(cx, &running);
             let namespace = running.meta.namespace();
-let name = running.meta.name();
+            let name = running.meta.name();
             for (key, _) in cx.case.logs.of_pod(namespace, name) {
                 controller_logs::quote(cx, "log:argocd", key);
             }
@@ -82,9 +82,9 @@ fn oom_killed(cx: &mut Context<'_>, server: &Pod) {
             .as_ref()
             .is_some_and(|terminated| &*terminated.reason == "OOMKilled")
     };
-if !kills.is_empty() && let Some(status) = server
-        .all_statuses()
-        .find(was_oom_killed) {
+    if !kills.is_empty()
+        && let Some(status) = server.all_statuses().find(was_oom_killed)
+    {
         let before = cx.findings.mark();
         cx.descend(&server.reference(), |cx| {
             containers::examine(cx, server, status);
@@ -122,14 +122,8 @@ pub(crate) fn controller(cx: &mut Context<'_>, app: &App, object: &ObjectRef) ->
         Comparison::exceeds(&field(&reference, "spec.replicas", "0"), 1, down.desired)
     {
         let cause = causes::ARGOCD_CONTROLLER_SCALED_DOWN;
-        cx.confirm(
-            values,
-            cause,
-            &reference,
-            confidence::CONFIRMED,
-            Vec::new(),
-            &[],
-        );
+        let finding = Finding::new(cause, &reference, confidence::CONFIRMED).confirmed_by(values);
+        cx.report(finding);
     }
     let reconciled_at = field(object, "status.reconciledAt", reconciled.to_string());
     cx.support_since(before, reconciled_at);

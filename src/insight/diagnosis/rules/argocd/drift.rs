@@ -12,6 +12,7 @@ use crate::{
         engine::{
             comparison::Comparison,
             context::Context,
+            findings::Finding,
             signal::{Signal, field},
         },
         lookup::controller_logs,
@@ -110,7 +111,11 @@ pub(crate) fn examine(cx: &mut Context<'_>, app: &App, object: &ObjectRef) -> bo
         _ => (causes::SELFHEAL_DRIFT, confidence::SUPPORTED),
     };
     evidence.extend(conflict.writes);
-    cx.confirm(values, cause, object, level, evidence, &facts);
+    let finding = Finding::new(cause, object, level)
+        .evidence(evidence)
+        .facts(&facts)
+        .confirmed_by(values);
+    cx.report(finding);
     true
 }
 
@@ -266,8 +271,10 @@ pub(crate) fn scalers(cx: &Context<'_>, target: &ObjectRef) -> Vec<Arc<Custom>> 
 fn scaler_of(cx: &Context<'_>, app: &App, target: &AppResource) -> Option<ObjectRef> {
     let live = scalers(cx, &target.reference());
     live.first().map(|scaler| scaler.reference()).or_else(|| {
-        if !matches!(&*target.kind, "Deployment" | "StatefulSet") { return None; }
-app.resources
+        if !matches!(&*target.kind, "Deployment" | "StatefulSet") {
+            return None;
+        }
+        app.resources
             .iter()
             .find(|resource| SCALERS.contains(&&*resource.kind))
             .map(AppResource::reference)

@@ -18,6 +18,7 @@ use crate::{
             causes, confidence,
             engine::{
                 context::{Context, span},
+                findings::Finding,
                 signal::{Signal, field},
             },
             lookup::{conditions, controller_logs},
@@ -48,7 +49,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, app: &Arc<App>) -> bool {
     }
     let mut failing = false;
     let inventory = cx.inventory();
-let conditions = app.conditions.iter();
+    let conditions = app.conditions.iter();
     for condition in conditions.filter(|condition| {
         !is_false_alarm(inventory, app, condition)
             && !sync::is_outdated(app, condition)
@@ -87,25 +88,21 @@ let conditions = app.conditions.iter();
             format!("{} {}", app.health.as_str(), app.health_message),
         )];
         let facts = [("message", &*app.health_message)];
-        cx.report(
-            causes::RESOURCE_HEALTH_DEGRADED,
-            &object,
-            confidence::WEAK,
-            evidence,
-            &facts,
-        );
+        let finding = Finding::new(causes::RESOURCE_HEALTH_DEGRADED, &object, confidence::WEAK)
+            .evidence(evidence)
+            .facts(&facts);
+        cx.report(finding);
         failing = true;
     }
-    if let Some(error) = app.error() && !cx.findings.has_since(before) {
+    if let Some(error) = app.error()
+        && !cx.findings.has_since(before)
+    {
         let evidence = vec![conditions::signal(&object, error).evidence()];
         let facts = [("message", &*error.message)];
-        cx.report(
-            causes::UNEXPLAINED,
-            &object,
-            confidence::WEAK,
-            evidence,
-            &facts,
-        );
+        let finding = Finding::new(causes::UNEXPLAINED, &object, confidence::WEAK)
+            .evidence(evidence)
+            .facts(&facts);
+        cx.report(finding);
     }
     failing || check_stalled(cx, app, &object)
 }
@@ -129,7 +126,7 @@ fn is_false_alarm(inventory: &Inventory, app: &App, condition: &Condition) -> bo
     if &*condition.kind != "SharedResourceWarning" {
         return false;
     }
-let Some(name) = named else {
+    let Some(name) = named else {
         return false;
     };
     let name = name.rsplit('/').next().unwrap_or(name);
@@ -194,7 +191,7 @@ fn deletion(cx: &mut Context<'_>, app: &App, object: &ObjectRef) -> bool {
 /// whether they have all recovered without Argo CD having noticed yet.
 fn resources(cx: &mut Context<'_>, app: &Arc<App>) -> (bool, bool) {
     let mut failing = false;
-let mut outdated = false;
+    let mut outdated = false;
     let mut suspects: Vec<&AppResource> = app
         .resources
         .iter()
@@ -241,15 +238,17 @@ let mut outdated = false;
                     "Deployment" | "StatefulSet" | "DaemonSet" | "ReplicaSet" | "Job" | "Pod"
                 );
                 cx.report(
-                    causes::RESOURCE_HEALTH_DEGRADED,
-                    &reference,
-                    if workload {
-                        confidence::POSSIBLE
-                    } else {
-                        confidence::STRONG
-                    },
-                    vec![signal.evidence()],
-                    &[("message", &resource.health_message)],
+                    Finding::new(
+                        causes::RESOURCE_HEALTH_DEGRADED,
+                        &reference,
+                        if workload {
+                            confidence::POSSIBLE
+                        } else {
+                            confidence::STRONG
+                        },
+                    )
+                    .evidence([signal.evidence()])
+                    .fact("message", &resource.health_message),
                 );
             }
         }
@@ -322,13 +321,11 @@ fn check_stalled(cx: &mut Context<'_>, app: &App, object: &ObjectRef) -> bool {
     {
         let waiting = names(app, |own| own.health == Some(Health::Progressing));
         let evidence = vec![field(object, "status.health.status", "Progressing")];
-        cx.report(
-            causes::APP_STUCK_PROGRESSING,
-            object,
-            confidence::POSSIBLE,
-            evidence,
-            &[("duration", &span(age)), ("resources", &waiting)],
-        );
+        let finding = Finding::new(causes::APP_STUCK_PROGRESSING, object, confidence::POSSIBLE)
+            .evidence(evidence)
+            .fact("duration", &span(age))
+            .fact("resources", &waiting);
+        cx.report(finding);
         return true;
     }
     if app.sync != SyncStatus::OutOfSync {
@@ -359,20 +356,18 @@ fn check_stalled(cx: &mut Context<'_>, app: &App, object: &ObjectRef) -> bool {
         format!("{} is OutOfSync {since}", app.meta.name()),
         &differing,
     );
-    cx.report(
-        causes::APP_OUT_OF_SYNC,
-        object,
-        confidence::POSSIBLE,
-        evidence,
-        &[("since", &since), ("resources", &differing)],
-    );
+    let finding = Finding::new(causes::APP_OUT_OF_SYNC, object, confidence::POSSIBLE)
+        .evidence(evidence)
+        .fact("since", &since)
+        .fact("resources", &differing);
+    cx.report(finding);
     true
 }
 
 /// Examines the PVCs that were deleted while in use. Returns whether there is one.
 fn terminating_pvcs(cx: &mut Context<'_>, app: &App) -> bool {
     let inventory = cx.inventory();
-let mut is_any = false;
+    let mut is_any = false;
     for resource in app
         .resources
         .iter()

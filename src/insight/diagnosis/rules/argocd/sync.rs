@@ -6,7 +6,7 @@ use crate::{
     domain::{App, Condition, Health, Kind, ObjectRef, Operation, Phase, SyncResult, SyncStatus},
     insight::diagnosis::{
         causes, confidence,
-        engine::{comparison::Comparison, context::Context, signal::Signal},
+        engine::{comparison::Comparison, context::Context, findings::Finding, signal::Signal},
         rules,
     },
 };
@@ -51,13 +51,10 @@ pub(crate) fn examine(cx: &mut Context<'_>, app: &Arc<App>, object: &ObjectRef) 
     fault |= awaited_resources(cx, app, object, op);
     if fault && !cx.findings.has_since(before) {
         let evidence = vec![message(object, op).evidence()];
-        cx.report(
-            causes::SYNC_FAILED,
-            object,
-            confidence::WEAK,
-            evidence,
-            &[("message", &op.message)],
-        );
+        let finding = Finding::new(causes::SYNC_FAILED, object, confidence::WEAK)
+            .evidence(evidence)
+            .fact("message", &op.message);
+        cx.report(finding);
     }
     fault
 }
@@ -140,13 +137,9 @@ fn awaited_resources(cx: &mut Context<'_>, app: &App, object: &ObjectRef, op: &O
         fault |= !deletion && !broken && hook_is_stuck(cx, object, op, &reference, since);
         if deletion && late && !broken {
             fault = true;
-            cx.report(
-                causes::FINALIZER_STUCK,
-                &reference,
-                confidence::SUPPORTED,
-                vec![message(object, op).evidence()],
-                &[],
-            );
+            let finding = Finding::new(causes::FINALIZER_STUCK, &reference, confidence::SUPPORTED)
+                .evidence([message(object, op).evidence()]);
+            cx.report(finding);
         }
     }
     fault
@@ -174,9 +167,13 @@ fn hook_is_stuck(
         confidence::SUPPORTED
     };
     let cause = causes::SYNC_HOOK_FAILED;
-let waiting = message(object, op).evidence();
+    let waiting = message(object, op).evidence();
     let values = Comparison::absent(waiting.clone(), &cx.inventory().exists(hook));
-    cx.confirm(values, cause, hook, confidence, vec![waiting], &facts);
+    let finding = Finding::new(cause, hook, confidence)
+        .evidence([waiting])
+        .facts(&facts)
+        .confirmed_by(values);
+    cx.report(finding);
     true
 }
 
@@ -220,8 +217,12 @@ fn hook(
     };
     let facts = [("hook", &*result.name), ("phase", &result.hook)];
     let cause = causes::SYNC_HOOK_FAILED;
-let evidence = vec![message(object, op).evidence()];
-    cx.confirm(values, cause, &reference, level, evidence, &facts);
+    let evidence = vec![message(object, op).evidence()];
+    let finding = Finding::new(cause, &reference, level)
+        .evidence(evidence)
+        .facts(&facts)
+        .confirmed_by(values);
+    cx.report(finding);
     cx.explain(|found| found.cause == cause, before, confidence::POSSIBLE);
     true
 }

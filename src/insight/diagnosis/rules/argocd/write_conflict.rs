@@ -10,6 +10,7 @@ use crate::{
         engine::{
             comparison::Comparison,
             context::Context,
+            findings::Finding,
             signal::{self, Signal},
         },
         lookup::controller_logs,
@@ -128,25 +129,18 @@ pub(crate) fn examine(cx: &mut Context<'_>, workload: &Arc<Workload>) -> bool {
         _ => ("writers", confidence::CONFIRMED),
     };
     let listed = writers.join(" and ");
-    let facts = [
-        (names, &*listed),
-        ("field", field),
-        ("count", &*count),
-    ];
+    let facts = [(names, &*listed), ("field", field), ("count", &*count)];
     let known = writers.len() > 1;
     let written = if known { evidence.first() } else { None };
-let values = Comparison::against(
+    let values = Comparison::against(
         written,
         &signal::field(&object, "(its writers)", listed.as_str()),
     );
-    cx.confirm(
-        values,
-        causes::WRITTEN_IN_TURNS,
-        &object,
-        level,
-        evidence,
-        &facts,
-    );
+    let finding = Finding::new(causes::WRITTEN_IN_TURNS, &object, level)
+        .evidence(evidence)
+        .facts(&facts)
+        .confirmed_by(values);
+    cx.report(finding);
     match_shared_warnings(cx, workload);
     true
 }

@@ -39,7 +39,7 @@ const MAX_FOLLOWED: usize = 24;
 /// is known about it.
 pub(crate) fn subject(cx: &mut Context<'_>, object: &Object) {
     let mut mark = Mark::START;
-let mut followed = BTreeSet::new();
+    let mut followed = BTreeSet::new();
     while cx.findings.has_since(mark) && followed.len() < MAX_FOLLOWED {
         // Replicas fail in the same way.
         let is_new = |found: &&Finding| {

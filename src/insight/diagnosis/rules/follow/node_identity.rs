@@ -25,7 +25,7 @@ pub(super) fn examine(cx: &mut Context<'_>, found: &Finding) {
     if !is_down(found) || found.object.kind != "Node" {
         return;
     }
-let Some(node) = inventory.nodes.get(&found.object.key) else {
+    let Some(node) = inventory.nodes.get(&found.object.key) else {
         return;
     };
     // A node that reports Ready=False can still reach the API server.

@@ -36,8 +36,10 @@ pub(super) fn examine(cx: &mut Context<'_>) {
     };
     let faults = cx.findings.iter().filter(|found| !found.is_note);
     let best = faults.max_by(|a, b| a.confidence.total_cmp(&b.confidence));
-if !cx.findings.iter().all(is_open) { return; }
-let best = best.cloned();
+    if !cx.findings.iter().all(is_open) {
+        return;
+    }
+    let best = best.cloned();
     let Some((best, object)) = best.and_then(|best| {
         let object = cx.inventory().object(&best.object)?;
         Some((best, object))
@@ -84,7 +86,7 @@ let best = best.cloned();
 /// owner.
 fn siblings(cx: &Context<'_>, object: &Object) -> Vec<(Arc<Pod>, bool)> {
     let inventory = cx.inventory();
-let meta = object.meta();
+    let meta = object.meta();
     let own = inventory.workload_of(&object.reference());
     let owner = inventory
         .top_owner(meta)

@@ -28,7 +28,7 @@ struct Complaint<'f> {
 impl Complaint<'_> {
     fn is_about(&self, cx: &Context<'_>, object: &ObjectRef) -> bool {
         let name = &object.key.name;
-let namespace = &object.key.namespace;
+        let namespace = &object.key.namespace;
         let is_named = match name.split_once('.') {
             Some((plural, group)) if object.kind == "CustomResourceDefinition" => {
                 // An error has the kind, and the name of a CRD has its plural.
@@ -115,7 +115,7 @@ fn object_of(result: &SyncResult) -> ObjectRef {
 
 fn pruned(cx: &mut Context<'_>, complaint: &Complaint<'_>, app: &App, result: &SyncResult) {
     let missing = object_of(result);
-let error = complaint.error;
+    let error = complaint.error;
     let outcome = sync::result_of(&app.reference(), result).evidence();
     // A PVC has its own way back, and after a rename it is the reference that has to change.
     if missing.kind == Kind::Claim.as_str()
@@ -124,31 +124,31 @@ let error = complaint.error;
         return cx.support(&complaint.finding.cause, &[outcome]);
     }
     let name = format!("{} {}", missing.kind, missing.key.name);
-let user = cx.inventory().workload_of(&error.object);
+    let user = cx.inventory().workload_of(&error.object);
     let facts = [
         ("missing", &*name),
         ("user", &*user.key.name),
         ("pruner", app.meta.name()),
     ];
     let before = cx.findings.mark();
-let evidence = vec![error.clone(), outcome.clone()];
+    let evidence = vec![error.clone(), outcome.clone()];
     if complaint.finding.cause == causes::RECURRING_ERROR {
         cx.report(
-            causes::PRUNED_WHILE_IN_USE,
-            &app.reference(),
-            confidence::STRONG,
-            evidence,
-            &facts,
+            Finding::new(
+                causes::PRUNED_WHILE_IN_USE,
+                &app.reference(),
+                confidence::STRONG,
+            )
+            .evidence(evidence)
+            .facts(&facts),
         );
     } else {
         let values = Comparison::absent(outcome, &cx.inventory().exists(&missing));
-        cx.confirm(
-            values,
-            causes::PRUNED_BY_SYNC,
-            &missing,
-            confidence::CERTAIN,
-            evidence,
-            &facts,
+        cx.report(
+            Finding::new(causes::PRUNED_BY_SYNC, &missing, confidence::CERTAIN)
+                .evidence(evidence)
+                .facts(&facts)
+                .confirmed_by(values),
         );
     }
     cx.explain(
@@ -175,19 +175,20 @@ fn failed(
         return;
     }
     let object = app.reference();
-let before = cx.findings.mark();
+    let before = cx.findings.mark();
     sync::examine(cx, app, &object);
     if !cx.has_root_cause_since(before, confidence::LIKELY) {
         let name = format!("{} {}", missing.kind, missing.key.name);
         let facts = [("message", &*op.message), ("missing", &*name)];
         let evidence = vec![sync::message(&object, op).evidence()];
-        cx.report(
+        let finding = Finding::new(
             causes::SYNC_LEFT_OBJECT_MISSING,
             &object,
             confidence::SUPPORTED,
-            evidence,
-            &facts,
-        );
+        )
+        .evidence(evidence)
+        .facts(&facts);
+        cx.report(finding);
     }
     cx.explain(
         |other| complaint.is_repeated_by(other),

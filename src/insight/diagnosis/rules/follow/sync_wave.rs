@@ -108,20 +108,24 @@ fn report(
 ) {
     let describe = |object: &ObjectRef| format!("{} {}", object.kind, object.key.name);
     let object = app.reference();
-let own = pod.reference();
+    let own = pod.reference();
     let user = describe(&cx.inventory().workload_of(&own));
     let missing = describe(&used.object);
-let provider = describe(provider);
+    let provider = describe(provider);
     let reference = field(&own, &used.path, &*missing);
     let unapplied = field(
         &object,
         "status.resources",
         format!("{provider}: OutOfSync"),
     );
-    let (values, level) = if used.is_optional {(None, confidence::STRONG)} else {(
+    let (values, level) = if used.is_optional {
+        (None, confidence::STRONG)
+    } else {
+        (
             Comparison::against(Some(&reference), &unapplied),
             confidence::CERTAIN,
-        )};
+        )
+    };
     let evidence = vec![sync::message(&object, op).evidence(), reference, unapplied];
     let facts = [
         ("user", &*user),
@@ -129,14 +133,11 @@ let provider = describe(provider);
         ("provider", &*provider),
     ];
     let before = cx.findings.mark();
-    cx.confirm(
-        values,
-        causes::NEEDED_IN_LATER_WAVE,
-        &object,
-        level,
-        evidence,
-        &facts,
-    );
+    let finding = Finding::new(causes::NEEDED_IN_LATER_WAVE, &object, level)
+        .evidence(evidence)
+        .facts(&facts)
+        .confirmed_by(values);
+    cx.report(finding);
     let is_effect = |found: &Finding| OF_ABSENCE.contains(&&*found.runbook) && found.quotes(&own);
     cx.explain(is_effect, before, confidence::LIKELY);
 }

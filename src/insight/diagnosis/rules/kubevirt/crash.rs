@@ -10,6 +10,7 @@ use crate::{
             Evidence, causes, confidence,
             engine::{
                 context::Context,
+                findings::Finding,
                 signal::{Signal, field},
             },
         },
@@ -25,7 +26,7 @@ const MAX_EVENTS: usize = 3;
 /// Reports a VMI that has failed, or a VM in a crash loop. Returns whether it is either.
 pub(super) fn examine(cx: &mut Context<'_>, key: &Key) -> bool {
     let vm = cx.inventory().vms.get(key);
-let vmi = cx.inventory().vmis.get(key);
+    let vmi = cx.inventory().vmis.get(key);
     let failed = vmi.filter(|vmi| vmi.phase == "Failed" && vmi.meta.deleting.is_none());
     let is_halted = vm.is_some_and(|vm| RunStrategy::of(vm) == Some(RunStrategy::Halted));
     let is_looping = vm.is_some_and(|vm| is_looping(cx, vm, vmi.map(|vmi| &**vmi)));
@@ -48,13 +49,10 @@ let vmi = cx.inventory().vmis.get(key);
     ];
     let object = vm.map_or_else(|| Kind::Vmi.at(key), |vm| vm.reference());
     cx.fail(format!("the guest of VM {key} has failed"), "");
-    cx.report(
-        causes::VM_CRASHED,
-        &object,
-        confidence::LIKELY,
-        evidence,
-        &facts,
-    );
+    let finding = Finding::new(causes::VM_CRASHED, &object, confidence::LIKELY)
+        .evidence(evidence)
+        .facts(&facts);
+    cx.report(finding);
     true
 }
 
@@ -100,7 +98,10 @@ fn quote(vm: &Vm, failure: StartFailure) -> Evidence {
         RunStrategy::of(vm),
         Some(RunStrategy::Always | RunStrategy::RerunOnFailure)
     );
-let retry = match failure.retry_after.time() { Some(at) if is_retried => format!("; next retry at {at}"), _ => String::new(), };
+    let retry = match failure.retry_after.time() {
+        Some(at) if is_retried => format!("; next retry at {at}"),
+        _ => String::new(),
+    };
     let text = format!("{} in a row{retry}", counted(failure.count, "failed start"));
     field(&vm.reference(), "status.startFailure", text)
 }

@@ -8,6 +8,7 @@ use crate::{
         causes, confidence,
         engine::{
             context::Context,
+            findings::Finding,
             signal::{Signal, field},
         },
         lookup::conditions,
@@ -64,13 +65,15 @@ pub(crate) fn examine(cx: &mut Context<'_>, volume: &Arc<DataVolume>) -> bool {
     let failing = &*volume.phase == "Failed" || volume.restarts > 2 || warning.is_some();
     if failing && !cx.findings.has_since(before) {
         let phase = field(&object, "status.phase", &*volume.phase);
-        let evidence = warning.into_iter().chain([phase]).collect();
+        let evidence = warning.into_iter().chain([phase]);
         cx.report(
-            causes::DATAVOLUME_IMPORT_FAILED,
-            &object,
-            confidence::POSSIBLE,
-            evidence,
-            &[("source", &volume.source)],
+            Finding::new(
+                causes::DATAVOLUME_IMPORT_FAILED,
+                &object,
+                confidence::POSSIBLE,
+            )
+            .evidence(evidence)
+            .fact("source", &volume.source),
         );
     }
     cx.fail(

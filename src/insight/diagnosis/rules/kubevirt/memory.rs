@@ -41,5 +41,9 @@ pub(super) fn setting(vm: &Vm) -> String {
 
 /// KubeVirt fills in both fields of a VMI, so they differ only if both were declared.
 fn setting_of_vmi(vmi: &Vmi) -> &'static str {
-    if vmi.requested_memory == vmi.spec.memory {"the memory in spec.domain"} else {"spec.domain.resources.requests.memory"}
+    if vmi.requested_memory == vmi.spec.memory {
+        "the memory in spec.domain"
+    } else {
+        "spec.domain.resources.requests.memory"
+    }
 }

@@ -6,7 +6,7 @@ use crate::{
     domain::{ConditionStatus, Conditions, DiskSource, ObjectRef, Vmi},
     insight::diagnosis::{
         Evidence, cause_groups, causes, confidence,
-        engine::{comparison::Comparison, context::Context, signal::field},
+        engine::{comparison::Comparison, context::Context, findings::Finding, signal::field},
         lookup::conditions,
     },
 };
@@ -42,13 +42,10 @@ pub(crate) fn examine(cx: &mut Context<'_>, vmi: &Arc<Vmi>, object: &ObjectRef) 
     }
     let signal = conditions::signal(object, condition);
     if cx.match_runbooks(&signal) == 0 && !cx.has_any_cause(cause_groups::NOT_MIGRATABLE) {
-        cx.report(
-            causes::NOT_MIGRATABLE_OTHER,
-            object,
-            confidence::POSSIBLE,
-            vec![signal.evidence()],
-            &[("message", &condition.message)],
-        );
+        let finding = Finding::new(causes::NOT_MIGRATABLE_OTHER, object, confidence::POSSIBLE)
+            .evidence([signal.evidence()])
+            .fact("message", &condition.message);
+        cx.report(finding);
     }
     more_reasons(cx, vmi, &signal.evidence());
     true
@@ -57,16 +54,20 @@ pub(crate) fn examine(cx: &mut Context<'_>, vmi: &Arc<Vmi>, object: &ObjectRef) 
 /// KubeVirt reports one obstacle at a time; this finds the others in the VMI's spec.
 fn more_reasons(cx: &mut Context<'_>, vmi: &Vmi, condition: &Evidence) {
     let inventory = cx.inventory();
-let object = &condition.object;
+    let object = &condition.object;
     let mut obstacle = |cause: &str, level: f64, evidence: Evidence, fact: (&str, &str)| {
         let values = Comparison::against(Some(condition), &evidence);
-        cx.confirm(values, cause, object, level, vec![evidence], &[fact]);
+        let finding = Finding::new(cause, object, level)
+            .evidence([evidence])
+            .facts(&[fact])
+            .confirmed_by(values);
+        cx.report(finding);
     };
     for disk in &vmi.spec.disks {
         if let DiskSource::Host(file) = &disk.source {
             let path = format!("spec.volumes[{}].hostDisk.path", disk.name);
             let cause = causes::NOT_MIGRATABLE_HOSTDISK;
-let evidence = field(object, &path, &**file);
+            let evidence = field(object, &path, &**file);
             obstacle(cause, confidence::LIKELY, evidence, ("disk", &disk.name));
         } else if let Some(name) = disk.source.claim()
             && let Some(claim) = inventory.claims.find(vmi.meta.namespace(), name)

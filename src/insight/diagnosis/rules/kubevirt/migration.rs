@@ -11,7 +11,7 @@ use crate::{
             engine::{
                 comparison::Comparison,
                 context::Context,
-                findings::Mark,
+                findings::{Finding, Mark},
                 signal::{Signal, field},
             },
             lookup::{
@@ -104,7 +104,7 @@ pub(crate) fn is_obsolete(cx: &Context<'_>, vmi: &Vmi, event: &Event) -> bool {
 pub(crate) fn examine(cx: &mut Context<'_>, migration: &Migration) -> bool {
     let object = migration.reference();
     let name = object.short();
-let phase = &*migration.phase;
+    let phase = &*migration.phase;
     if phase == "Succeeded" {
         cx.pass(format!("{name} has succeeded"), phase);
         return false;
@@ -142,8 +142,10 @@ pub(crate) fn examine_all(cx: &mut Context<'_>, vmi: &Vmi) -> bool {
     let pods = workloads::launcher_pods(cx, vmi);
     let target = pods
         .iter()
-.find(|pod| pod_stage::stage(cx, pod) == Stage::Unscheduled);
-if let Some(target) = target && has_source(vmi, &pods) {
+        .find(|pod| pod_stage::stage(cx, pod) == Stage::Unscheduled);
+    if let Some(target) = target
+        && has_source(vmi, &pods)
+    {
         unschedulable_target(cx, vmi, target);
         return true;
     }
@@ -203,8 +205,11 @@ fn failures(cx: &mut Context<'_>, vmi: &Vmi, attempts: &[&Migration]) -> bool {
         cx.support_since(before, evidence.swap_remove(0));
     } else {
         let cause = causes::VM_MIGRATION_FAILED;
-let facts = [("failures", &*summary)];
-        cx.report(cause, &object, confidence::SUPPORTED, evidence, &facts);
+        let facts = [("failures", &*summary)];
+        let finding = Finding::new(cause, &object, confidence::SUPPORTED)
+            .evidence(evidence)
+            .facts(&facts);
+        cx.report(finding);
     }
     true
 }
@@ -220,7 +225,7 @@ fn evacuation(cx: &mut Context<'_>, vmi: &Vmi) -> bool {
         return false;
     }
     let inventory = cx.inventory();
-let object = vmi.reference();
+    let object = vmi.reference();
     let requested = vmi.conditions.as_slice().condition("EvictionRequested");
     let since = requested.and_then(|condition| condition.since.time());
     let is_late = since.is_some_and(|since| cx.is_older_than(since, EVACUATION_GRACE));
@@ -235,8 +240,13 @@ let object = vmi.reference();
         let mut migrations = inventory.migrations.iter();
         let fault = is_late && migrations.all(|migration| migration.has_ended());
         let cause = causes::VM_EVACUATION_NOT_STARTED;
-let level = confidence::SUPPORTED;
-        return cx.report_or_note(fault, cause, &object, level, evidence, &facts);
+        let level = confidence::SUPPORTED;
+        let finding = Finding::new(cause, &object, level)
+            .evidence(evidence)
+            .facts(&facts)
+            .noted_unless(fault);
+        cx.report(finding);
+        return fault;
     }
     cx.fail(
         format!("the VM waits for another controller to leave {}", vmi.node),
@@ -249,9 +259,14 @@ let level = confidence::SUPPORTED;
         .find("", &vmi.node)
         .is_some_and(|node| node.unschedulable && !node_update::is_on_time(node, cx.case.now));
     let cause = causes::VM_EVACUATION_EXTERNAL;
-let level = confidence::STRONG;
+    let level = confidence::STRONG;
     let fault = is_late || holds_up_drain;
-    cx.report_or_note(fault, cause, &object, level, evidence, &facts)
+    let finding = Finding::new(cause, &object, level)
+        .evidence(evidence)
+        .facts(&facts)
+        .noted_unless(fault);
+    cx.report(finding);
+    fault
 }
 
 /// Reports why the target pod of a migration fits on no other node. KubeVirt keeps it off the source
@@ -261,7 +276,9 @@ pub(crate) fn unschedulable_target(cx: &mut Context<'_>, vmi: &Vmi, target: &Pod
     let message = scheduling::scheduler_message(cx, target);
     let mut evidence = Vec::from_iter(message.as_ref().map(Signal::evidence));
     let is_own = |clause: &Clause| clause.nodes == 1 && clause.reason.contains("anti-affinity");
-    let (_, mut reasons) = message.map(|signal| clauses(&signal.text)).unwrap_or_default();
+    let (_, mut reasons) = message
+        .map(|signal| clauses(&signal.text))
+        .unwrap_or_default();
     reasons.retain(|clause| !is_own(clause));
     let reasons: Vec<&str> = reasons.iter().map(|clause| &*clause.reason).collect();
     if let Some(missing) = missing_cpu(cx, target, &vmi.node) {
@@ -271,14 +288,10 @@ pub(crate) fn unschedulable_target(cx: &mut Context<'_>, vmi: &Vmi, target: &Pod
             .into_iter()
             .filter(|item| !item.quote.is_empty());
         let cause = causes::NODE_CPU_MODEL_INCOMPATIBLE;
-        cx.confirm(
-            values,
-            cause,
-            &object,
-            confidence::CERTAIN,
-            quotes.collect(),
-            &[],
-        );
+        let finding = Finding::new(cause, &object, confidence::CERTAIN)
+            .evidence(quotes)
+            .confirmed_by(values);
+        cx.report(finding);
     }
     let values = Comparison::against(
         evidence.first(),
@@ -295,15 +308,12 @@ pub(crate) fn unschedulable_target(cx: &mut Context<'_>, vmi: &Vmi, target: &Pod
     );
     cx.fail("the migration's target pod cannot be scheduled", "");
     let cause = causes::MIGRATION_TARGET_UNSCHEDULABLE;
-let facts = [("reasons", &*reasons.join(", "))];
-    cx.confirm(
-        values,
-        cause,
-        &object,
-        confidence::CERTAIN,
-        evidence,
-        &facts,
-    );
+    let facts = [("reasons", &*reasons.join(", "))];
+    let finding = Finding::new(cause, &object, confidence::CERTAIN)
+        .evidence(evidence)
+        .facts(&facts)
+        .confirmed_by(values);
+    cx.report(finding);
     if cx.has_cause(causes::NODE_CPU_MODEL_INCOMPATIBLE) {
         cx.demote_if_deeper(cause, Mark::START);
     }

@@ -30,7 +30,7 @@ pub(super) fn note(cx: &mut Context<'_>, key: &Key, has_fault: bool) {
     if !has_fault {
         let object = vm.reference();
         let evidence = vec![conditions::signal(&object, condition).evidence()];
-        cx.note(causes::VM_RESTART_REQUIRED, &object, evidence, &[]);
+        cx.report(Finding::note(causes::VM_RESTART_REQUIRED, &object).evidence(evidence));
     }
 }
 
@@ -58,18 +58,15 @@ pub(crate) fn examine(cx: &mut Context<'_>) {
             continue;
         };
         let object = vm.reference();
-let before = cx.findings.mark();
+        let before = cx.findings.mark();
         let text = format!("{} → {}", old.quote, new.quote);
         let mut evidence = vec![conditions::signal(&object, condition).evidence()];
         evidence.extend(failure.evidence.first().cloned());
-        cx.confirm(
-            Comparison::between(old, new),
-            causes::VM_RESTART_REQUIRED,
-            &object,
-            confidence::CERTAIN,
-            evidence,
-            &[("change", &text)],
-        );
+        let finding = Finding::new(causes::VM_RESTART_REQUIRED, &object, confidence::CERTAIN)
+            .evidence(evidence)
+            .fact("change", &text)
+            .confirmed_by(Comparison::between(old, new));
+        cx.report(finding);
         let is_effect = |found: &Finding| is_own(found) && found.cause != causes::RESTART_NEEDED;
         cx.explain(is_effect, before, confidence::CERTAIN);
     }
@@ -120,7 +117,7 @@ fn lowered_memory(
 ) -> Option<(Evidence, Evidence)> {
     let declared = || Some(inventory.declared_vm_size(vm)?.memory);
     let old = vmi.requested_memory;
-let new = vm.pod_memory.or_else(declared)?;
+    let new = vm.pod_memory.or_else(declared)?;
     let request = new + memory::of_launcher(inventory, launcher)?.overhead;
     let mut nodes = filters::eligible_nodes(inventory, launcher);
     let fits = nodes.any(|node| filters::free(inventory, node, "memory") >= request);
@@ -148,5 +145,9 @@ fn selector(spec: &VmSpec) -> String {
     let labels: Vec<String> = labels
         .map(|(key, value)| format!("{key}={value}"))
         .collect();
-    if labels.is_empty() {"no nodeSelector".into()} else {labels.join(", ")}
+    if labels.is_empty() {
+        "no nodeSelector".into()
+    } else {
+        labels.join(", ")
+    }
 }

@@ -7,7 +7,7 @@ use crate::{
     insight::{
         diagnosis::{
             Evidence, causes, confidence,
-            engine::{comparison::Comparison, context::Context, signal::field},
+            engine::{comparison::Comparison, context::Context, findings::Finding, signal::field},
             lookup::{
                 conditions, controller_logs,
                 pod_stage::{self, Stage},
@@ -34,8 +34,8 @@ const START_GRACE: i64 = 300;
 /// Examines a VM. Returns whether it has a fault.
 pub(crate) fn examine_vm(cx: &mut Context<'_>, vm: &Arc<Vm>) -> bool {
     let object = vm.reference();
-let key = &vm.meta.key;
-let before = cx.findings.mark();
+    let key = &vm.meta.key;
+    let before = cx.findings.mark();
     let is_stopped = vm.status == "Stopped" && vm.run_strategy != "Always";
     let is_off =
         (is_stopped || vm.run_strategy == "Halted") && !vm.conditions.as_slice().holds("Failure");
@@ -69,7 +69,7 @@ let before = cx.findings.mark();
 /// Records whether a VM is in its desired state. One that is on its way there does not pass.
 fn check_state(cx: &mut Context<'_>, vm: &Vm, fault: bool) {
     let key = &vm.meta.key;
-let status = &*vm.status;
+    let status = &*vm.status;
     let has_arrived = match status {
         "Running" | "Migrating" => true,
         "Paused" => !fault,
@@ -89,8 +89,11 @@ fn quote_complaint(cx: &mut Context<'_>, vm: &Vm) {
         let object = vm.reference();
         let evidence = vec![conditions::signal(&object, condition).evidence()];
         let cause = causes::UNEXPLAINED;
-let facts = [("message", &*condition.message)];
-        cx.report(cause, &object, confidence::WEAK, evidence, &facts);
+        let facts = [("message", &*condition.message)];
+        let finding = Finding::new(cause, &object, confidence::WEAK)
+            .evidence(evidence)
+            .facts(&facts);
+        cx.report(finding);
     }
 }
 
@@ -121,7 +124,7 @@ fn volumes<'a>(cx: &mut Context<'_>, vm: &Key, names: impl Iterator<Item = &'a T
 /// create.
 fn missing_pvcs(cx: &mut Context<'_>, vmi: &Vmi) {
     let inventory = cx.inventory();
-let object = vmi.reference();
+    let object = vmi.reference();
     let vm = inventory.vms.get(&vmi.meta.key);
     for disk in &vmi.spec.disks {
         let Some(name) = disk.source.claim() else {
@@ -136,21 +139,17 @@ let object = vmi.reference();
         }
         cx.fail(format!("PVC {key} does not exist"), "");
         let volume = field(&object, &format!("spec.volumes[{}]", disk.name), &**name);
-        cx.confirm(
-            Comparison::absent(volume, &claim),
-            causes::PVC_MISSING,
-            &object,
-            confidence::CONFIRMED,
-            Vec::new(),
-            &[("claim", name)],
-        );
+        let finding = Finding::new(causes::PVC_MISSING, &object, confidence::CONFIRMED)
+            .fact("claim", name)
+            .confirmed_by(Comparison::absent(volume, &claim));
+        cx.report(finding);
     }
 }
 
 /// Examines a VMI. Returns whether it has a fault.
 pub(crate) fn examine_vmi(cx: &mut Context<'_>, vmi: &Arc<Vmi>) -> bool {
     let object = vmi.reference();
-let key = &vmi.meta.key;
+    let key = &vmi.meta.key;
     let before = cx.findings.mark();
     let mut fault = crash::examine(cx, key);
     if vmi.phase == "Succeeded" || vmi.meta.deleting.is_some() {
@@ -260,25 +259,22 @@ fn unscheduled_without_pod(cx: &mut Context<'_>, vmi: &Vmi) {
     {
         let object = vmi.reference();
         let evidence = vec![conditions::signal(&object, condition).evidence()];
-        cx.report(
-            causes::UNSCHEDULABLE,
-            &object,
-            confidence::SUPPORTED,
-            evidence,
-            &[],
-        );
+        let finding =
+            Finding::new(causes::UNSCHEDULABLE, &object, confidence::SUPPORTED).evidence(evidence);
+        cx.report(finding);
     }
 }
 
 fn unschedulable(cx: &mut Context<'_>, vmi: &Vmi, pod: &Pod) {
     let evidence = scheduling_evidence(cx, pod);
-    cx.report(
+    let finding = Finding::new(
         causes::UNSCHEDULABLE,
         &pod.reference(),
         confidence::SUPPORTED,
-        evidence,
-        &[("vm", &vmi.meta.key.name)],
-    );
+    )
+    .evidence(evidence)
+    .fact("vm", &vmi.meta.key.name);
+    cx.report(finding);
     if cx.has_cause(causes::KVM_UNAVAILABLE) {
         let relevant = |line: &str| line.contains("/dev/kvm");
         let mentions = controller_logs::find_line_of(cx, HANDLER, relevant);
@@ -345,7 +341,11 @@ pub(crate) fn handler(cx: &mut Context<'_>, object: &ObjectRef, scheduling: Vec<
     });
     let facts = [("nodes", &*unschedulable_nodes.join(", "))];
     let cause = causes::VIRT_HANDLER_NOT_RUNNING;
-    cx.confirm(values, cause, &target, confidence, evidence, &facts);
+    let finding = Finding::new(cause, &target, confidence)
+        .evidence(evidence)
+        .facts(&facts)
+        .confirmed_by(values);
+    cx.report(finding);
 }
 
 /// Checks the guest agent of a running VM. Returns whether its absence is a fault.
@@ -373,12 +373,8 @@ fn agent(cx: &mut Context<'_>, vmi: &Vmi, object: &ObjectRef) -> bool {
             .into_iter();
         evidence.extend(warnings.find(|item| item.quote.to_lowercase().contains("guest agent")));
     }
-    cx.report(
-        causes::GUEST_AGENT_MISSING,
-        object,
-        confidence::STRONG,
-        evidence,
-        &[],
-    );
+    let finding =
+        Finding::new(causes::GUEST_AGENT_MISSING, object, confidence::STRONG).evidence(evidence);
+    cx.report(finding);
     true
 }

@@ -8,6 +8,7 @@ use crate::{
         engine::{
             comparison::Comparison,
             context::Context,
+            findings::Finding,
             signal::{Signal, field},
         },
         lookup::workloads,
@@ -66,15 +67,11 @@ pub(crate) fn is_bypassed(
     );
     let facts = [("settings", &*description), ("host", host)];
     let values = Comparison::between(need, setting);
-let cause = causes::POD_DNS_SETTINGS;
-    cx.confirm(
-        values,
-        cause,
-        &pod.reference(),
-        confidence,
-        Vec::new(),
-        &facts,
-    );
+    let cause = causes::POD_DNS_SETTINGS;
+    let finding = Finding::new(cause, &pod.reference(), confidence)
+        .facts(&facts)
+        .confirmed_by(values);
+    cx.report(finding);
     true
 }
 
@@ -120,14 +117,16 @@ fn cluster_dns_is_down(cx: &mut Context<'_>, signal: &Signal) -> bool {
         workload::examine(cx, server);
     });
     cx.fail("Cluster DNS has no ready pod", server.ready_words());
-    cx.confirm(
-        Comparison::between(signal.evidence(), workloads::counts(server)),
+    let finding = Finding::new(
         causes::CLUSTER_DNS_DOWN,
         &server.reference(),
         confidence::CERTAIN,
-        Vec::new(),
-        &[],
-    );
+    )
+    .confirmed_by(Comparison::between(
+        signal.evidence(),
+        workloads::counts(server),
+    ));
+    cx.report(finding);
     cx.demote_if_deeper(causes::CLUSTER_DNS_DOWN, before);
     true
 }

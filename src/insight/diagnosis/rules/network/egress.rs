@@ -74,7 +74,11 @@ pub(crate) fn blocks(cx: &mut Context<'_>, client: &Pod, error: &ErrorText, line
     }
     // A selector matches only pods, but the address may be that of a pod which was not read.
     let mut peers = rules.iter().flat_map(|rule| rule.peers.iter());
-    let level = if peers.any(|peer| peer.namespaces.present) {confidence::STRONG} else {confidence::CERTAIN};
+    let level = if peers.any(|peer| peer.namespaces.present) {
+        confidence::STRONG
+    } else {
+        confidence::CERTAIN
+    };
     // The policy written for this pod is the one to change, not the default deny.
     let Some(policy) = policies.iter().max_by_key(|policy| policy.peer_count()) else {
         return false;

@@ -7,7 +7,7 @@ use crate::{
     },
     insight::diagnosis::{
         Evidence, causes, confidence,
-        engine::{comparison::Comparison, context::Context, signal::field},
+        engine::{comparison::Comparison, context::Context, findings::Finding, signal::field},
         rules::{self, secrets},
     },
 };
@@ -102,7 +102,7 @@ fn events(cx: &Context<'_>, ingress: &Ingress) -> Vec<Evidence> {
 /// and its certificate has had time to be issued. Returns whether there is a fault.
 pub(super) fn examine(cx: &mut Context<'_>, ingress: &Ingress, is_due: bool) -> bool {
     let object = Kind::Ingress.at(&ingress.meta.key);
-let namespace = ingress.meta.namespace();
+    let namespace = ingress.meta.namespace();
     let mut routes = cx.inventory().list_of("Route", namespace).found();
     if let Some(routes) = &mut routes {
         routes.retain(|route| {
@@ -120,12 +120,10 @@ let namespace = ingress.meta.namespace();
         cx.fail(format!("Ingress {} has no Route yet", object.key), secret);
         let mut evidence = events(cx, ingress);
         evidence.push(field(&object, "spec.tls[].secretName", secret));
-        cx.note(
-            causes::INGRESS_AWAITS_SECRET,
-            &object,
-            evidence,
-            &[("secret", secret)],
-        );
+        let finding = Finding::note(causes::INGRESS_AWAITS_SECRET, &object)
+            .evidence(evidence)
+            .fact("secret", secret);
+        cx.report(finding);
     }
     let Some(routes) = routes else {
         cx.unknown(
@@ -135,8 +133,10 @@ let namespace = ingress.meta.namespace();
         return false;
     };
     // The router may have rejected them.
-if !ingress.addresses.is_empty() { return false; }
-routes.iter().fold(false, |fault, route| {
+    if !ingress.addresses.is_empty() {
+        return false;
+    }
+    routes.iter().fold(false, |fault, route| {
         rules::resource(cx, &route.reference()) | fault
     })
 }
@@ -195,7 +195,7 @@ fn outside_the_rule<'a>(
         return is_lost.then_some(Obstacle::Unknown);
     };
     let inventory = cx.inventory();
-let key = Key::new(ingress.meta.namespace(), name);
+    let key = Key::new(ingress.meta.namespace(), name);
     if name.is_empty() {
         return Some(Obstacle::UnnamedSecret);
     }
@@ -228,7 +228,7 @@ fn report(
     reasons.retain(|reason| !reason.is_empty());
     let paths: Vec<&str> = lost.iter().map(|(path, _)| &**path).collect();
     let paths = join_truncated(&paths, MAX_NAMED);
-let reasons = reasons.join("; ");
+    let reasons = reasons.join("; ");
     let secrets: Vec<&str> = obstacles.iter().filter_map(|own| own.secret()).collect();
 
     let mut evidence = events(cx, ingress);
@@ -241,7 +241,11 @@ let reasons = reasons.join("; ");
         "spec",
         format!("{paths}: {reasons}").trim_matches([':', ' ']),
     );
-    let values = if is_seen { Comparison::differs(spec.clone(), "what a Route can express") } else { None };
+    let values = if is_seen {
+        Comparison::differs(spec.clone(), "what a Route can express")
+    } else {
+        None
+    };
     evidence.push(spec);
     if ingress.addresses.is_empty() {
         evidence.push(field(object, "status.loadBalancer.ingress", "none"));
@@ -260,7 +264,11 @@ let reasons = reasons.join("; ");
     facts.extend(steps.into_iter().map(|step| (step, "true")));
     cx.fail(format!("Ingress {} has no Route", object.key), &paths);
     let cause = causes::INGRESS_NO_ROUTE;
-    cx.confirm(values, cause, object, level, evidence, &facts);
+    let finding = Finding::new(cause, object, level)
+        .evidence(evidence)
+        .facts(&facts)
+        .confirmed_by(values);
+    cx.report(finding);
 
     let before = cx.findings.mark();
     for name in &secrets {

@@ -4,7 +4,7 @@ use crate::{
     domain::{LogKey, Pod, Service, ServicePort},
     insight::diagnosis::{
         causes, confidence,
-        engine::{comparison::Comparison, context::Context, signal::field},
+        engine::{comparison::Comparison, context::Context, findings::Finding, signal::field},
         lookup::listeners,
         rules::{network::usage, resolve},
         spec::ports,
@@ -20,7 +20,7 @@ pub(crate) fn examine(
     pod: &Pod,
 ) -> bool {
     let target = ports::target(port);
-let containers = &pod.spec.containers;
+    let containers = &pod.spec.containers;
     let serving = containers.iter().find_map(|container| {
         let number = ports::number(container, &target)?;
         let declares = container.ports.iter().any(|own| own.container == number);
@@ -42,7 +42,11 @@ let containers = &pod.spec.containers;
         listener.port.is_some_and(|port| !is_declared(port))
             && !ports::is_auxiliary(&listener.evidence.quote.to_ascii_lowercase())
     });
-    let other = if all.iter().all(|listener| listener.port != Some(number)) { other } else { None };
+    let other = if all.iter().all(|listener| listener.port != Some(number)) {
+        other
+    } else {
+        None
+    };
     if other.is_none() && listeners::loopback_only(&all, number).is_empty() {
         return false;
     }
@@ -61,24 +65,25 @@ let containers = &pod.spec.containers;
     let object = service.reference();
     let path = format!("spec.ports[{}].targetPort", port.port);
     let values = Comparison::between(field(&object, &path, &target), listener.evidence.clone());
-    let evidence = usage.evidence().collect();
+    let evidence: Vec<_> = usage.evidence().collect();
     cx.fail(
         format!("{} listens on port {actual}, not {number}", container.name),
         "",
     );
-    let confidence = if was_refused {confidence::CERTAIN} else {confidence::SUPPORTED};
+    let confidence = if was_refused {
+        confidence::CERTAIN
+    } else {
+        confidence::SUPPORTED
+    };
     let facts = [
         ("port", &*port.port.to_string()),
         ("wanted", &*target),
         ("actual", &*actual.to_string()),
     ];
-    cx.confirm(
-        values,
-        causes::SERVICE_TARGET_PORT_MISMATCH,
-        &object,
-        confidence,
-        evidence,
-        &facts,
-    );
+    let finding = Finding::new(causes::SERVICE_TARGET_PORT_MISMATCH, &object, confidence)
+        .evidence(evidence)
+        .facts(&facts)
+        .confirmed_by(values);
+    cx.report(finding);
     true
 }

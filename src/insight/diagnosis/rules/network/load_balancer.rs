@@ -9,6 +9,7 @@ use crate::{
         engine::{
             comparison::Comparison,
             context::Context,
+            findings::Finding,
             signal::{Signal, field},
         },
         rules::component,
@@ -62,13 +63,14 @@ pub(crate) fn examine(cx: &mut Context<'_>, service: &Service) -> bool {
     let before = cx.findings.mark();
     component::failing_pods_of(cx, &["metallb", "kube-vip", "svclb"]);
     let message = warning.map_or("", |event| &event.message);
-    cx.report(
+    let finding = Finding::new(
         causes::LOAD_BALANCER_NO_ADDRESS,
         &object,
         confidence::SUPPORTED,
-        evidence,
-        &[("message", message)],
-    );
+    )
+    .evidence(evidence)
+    .fact("message", message);
+    cx.report(finding);
     cx.demote_if_deeper(causes::LOAD_BALANCER_NO_ADDRESS, before);
     true
 }
@@ -116,14 +118,15 @@ fn shared_address(cx: &mut Context<'_>, service: &Service, prior_evidence: &[Evi
         ("holder", &*holder.meta.key.to_string()),
         ("obstacle", &*obstacle),
     ];
-    cx.confirm(
-        values,
+    let finding = Finding::new(
         causes::LOAD_BALANCER_ADDRESS_TAKEN,
         &service.reference(),
         confidence::CERTAIN,
-        prior_evidence.to_vec(),
-        &facts,
-    );
+    )
+    .evidence(prior_evidence.to_vec())
+    .facts(&facts)
+    .confirmed_by(values);
+    cx.report(finding);
     true
 }
 
@@ -165,14 +168,11 @@ fn exhausted_pool(cx: &mut Context<'_>, service: &Service, prior_evidence: &[Evi
         .map(|free| field(&object, "status.availableIPv4", free.to_string()));
     let values = free.and_then(|free| Comparison::against(prior_evidence.last(), &free));
     let cause = causes::METALLB_POOL_FULL;
-    cx.confirm(
-        values,
-        cause,
-        &object,
-        confidence::CERTAIN,
-        evidence,
-        &[("addresses", &addresses)],
-    );
+    let finding = Finding::new(cause, &object, confidence::CERTAIN)
+        .evidence(evidence)
+        .fact("addresses", &addresses)
+        .confirmed_by(values);
+    cx.report(finding);
     true
 }
 
@@ -180,8 +180,14 @@ fn exhausted_pool(cx: &mut Context<'_>, service: &Service, prior_evidence: &[Evi
 fn is_unannounced(cx: &mut Context<'_>, service: &Service) -> bool {
     const EXCLUDED: &str = "node.kubernetes.io/exclude-from-external-load-balancers";
     let inventory = cx.inventory();
-if !inventory.nodes.iter().all(|node| node.meta.labels.has(EXCLUDED)) { return false; }
-let Some(node) = inventory.nodes.iter().next() else {
+    if !inventory
+        .nodes
+        .iter()
+        .all(|node| node.meta.labels.has(EXCLUDED))
+    {
+        return false;
+    }
+    let Some(node) = inventory.nodes.iter().next() else {
         return false;
     };
     let containers = inventory
@@ -205,12 +211,12 @@ let Some(node) = inventory.nodes.iter().next() else {
         "",
     );
     let evidence = vec![field(&node.reference(), "metadata.labels", EXCLUDED)];
-    cx.report(
+    let finding = Finding::new(
         causes::LOAD_BALANCER_NODES_EXCLUDED,
         &node.reference(),
         confidence::STRONG,
-        evidence,
-        &[],
-    );
+    )
+    .evidence(evidence);
+    cx.report(finding);
     true
 }

@@ -16,7 +16,7 @@ use crate::{
     domain::ObjectRef,
     insight::diagnosis::{
         Evidence,
-        engine::{comparison::Comparison, context::Context},
+        engine::{comparison::Comparison, context::Context, findings::Finding},
     },
 };
 
@@ -33,8 +33,13 @@ fn report_pair(
     let pair = evidence.first().cloned().zip(evidence.get(1).cloned());
     let values = pair.and_then(|(one, other)| Comparison::between(one, other));
     match confidence {
-        Some(confidence) => cx.confirm(values, cause, object, confidence, evidence, facts),
-        None => cx.note(cause, object, evidence, facts),
+        Some(confidence) => cx.report(
+            Finding::new(cause, object, confidence)
+                .evidence(evidence)
+                .facts(facts)
+                .confirmed_by(values),
+        ),
+        None => cx.report(Finding::note(cause, object).evidence(evidence).facts(facts)),
     }
     confidence.is_some()
 }

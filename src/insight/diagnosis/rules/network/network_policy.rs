@@ -12,6 +12,7 @@ use crate::{
         engine::{
             comparison::Comparison,
             context::Context,
+            findings::Finding,
             signal::{Signal, field},
         },
         rules::network::service,
@@ -40,7 +41,7 @@ pub(crate) fn blocks(
         return false;
     };
     let client = name_of(cx, client);
-let to = format!("{}:{port}", service.meta.name());
+    let to = format!("{}:{port}", service.meta.name());
     report(cx, &policy, inbound, &client, &to, need, confidence);
     true
 }
@@ -74,12 +75,12 @@ pub(crate) fn before_webhook(cx: &mut Context<'_>, service: &Service, timeout: &
     let Some(policy) = policies.first() else {
         return;
     };
-if policies.iter().any(allows) {
+    if policies.iter().any(allows) {
         return;
     }
     let before = cx.findings.mark();
-let client = "the API server";
-let to = service.meta.name();
+    let client = "the API server";
+    let to = service.meta.name();
     report(
         cx,
         policy,
@@ -112,12 +113,12 @@ pub(crate) fn blocks_dns(cx: &mut Context<'_>, pod: &Pod, signal: &Signal) -> bo
     let Some(policy) = policies.first() else {
         return false;
     };
-if policies.iter().any(allows) {
+    if policies.iter().any(allows) {
         return false;
     }
     let to = format!("cluster DNS (port {})", ports[0]);
     let client = name_of(cx, pod);
-let need = signal.evidence();
+    let need = signal.evidence();
     report(cx, policy, false, &client, &to, need, confidence::CERTAIN);
     true
 }
@@ -155,9 +156,11 @@ pub(crate) fn blocking(
     let to = backends
         .first()
         .filter(|to| to.meta.key != client.meta.key)?;
-    let only = if service.ports.len() == 1 && port.is_none() { service
-        .ports
-        .first() } else { None };
+    let only = if service.ports.len() == 1 && port.is_none() {
+        service.ports.first()
+    } else {
+        None
+    };
     let port = service
         .ports
         .iter()
@@ -259,7 +262,7 @@ pub(super) fn report(
     confidence: f64,
 ) {
     let key = &policy.meta.key;
-let cause = causes::NETWORK_POLICY_BLOCKS;
+    let cause = causes::NETWORK_POLICY_BLOCKS;
     let object = Kind::NetworkPolicy.at(key);
     let direction = if inbound { "ingress" } else { "egress" };
     let gap = format!("no rule allows {client} to {destination}");
@@ -270,7 +273,10 @@ let cause = causes::NETWORK_POLICY_BLOCKS;
         ("destination", destination),
         ("direction", direction),
     ];
-    cx.confirm(values, cause, &object, confidence, Vec::new(), &facts);
+    let finding = Finding::new(cause, &object, confidence)
+        .facts(&facts)
+        .confirmed_by(values);
+    cx.report(finding);
 }
 
 /// Whether the cluster has policies of a kind that can open what a NetworkPolicy closes.
@@ -317,21 +323,17 @@ pub(crate) fn closes_port(cx: &mut Context<'_>, service: &Service, pod: &Pod) ->
                 .any(|rule| has_port(rule, number, ports::protocol(&port.protocol), &names))
         })
     };
-    let Some(port) = service
-        .ports
-        .iter()
-        .find(is_closed)
-    else {
+    let Some(port) = service.ports.iter().find(is_closed) else {
         return false;
     };
-if !is_exposed && super::routes::leading_to(cx, service).is_none() {
+    if !is_exposed && super::routes::leading_to(cx, service).is_none() {
         return false;
     }
     if may_be_overruled(cx) {
         return false;
     }
     let object = Kind::NetworkPolicy.at(&policy.meta.key);
-let target = ports::target(port);
+    let target = ports::target(port);
     let evidence = vec![
         field(
             &service.reference(),
@@ -348,12 +350,14 @@ let target = ports::target(port);
         format!("NetworkPolicy {} closes port {target}", object.key),
         "",
     );
-    cx.report(
+    let finding = Finding::new(
         causes::NETWORK_POLICY_CLOSES_PORT,
         &object,
         confidence::LIKELY,
-        evidence,
-        &[("port", &target), ("service", service.meta.name())],
-    );
+    )
+    .evidence(evidence)
+    .fact("port", &target)
+    .fact("service", service.meta.name());
+    cx.report(finding);
     true
 }

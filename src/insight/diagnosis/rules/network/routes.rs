@@ -8,7 +8,7 @@ use crate::{
     domain::{Custom, Health, Ingress, IngressRule, Key, Kind, Lookup, ObjectRef, Service},
     insight::diagnosis::{
         Evidence, causes, confidence,
-        engine::{comparison::Comparison, context::Context, signal::field},
+        engine::{comparison::Comparison, context::Context, findings::Finding, signal::field},
         lookup::{similar, workloads},
         rules::{
             self, component,
@@ -130,7 +130,7 @@ fn service_in(reference: &Value, own: &str) -> Option<Key> {
 /// Returns the first object that forwards to a Service, as evidence.
 pub(crate) fn leading_to(cx: &Context<'_>, service: &Service) -> Option<Evidence> {
     let inventory = cx.inventory();
-let namespace = service.meta.namespace();
+    let namespace = service.meta.namespace();
     let ingresses = inventory.ingresses.in_namespace(namespace);
     let ingresses =
         ingresses.map(|ingress| (Kind::Ingress.at(&ingress.meta.key), of_ingress(ingress)));
@@ -151,7 +151,11 @@ pub(crate) fn ingress(cx: &mut Context<'_>, ingress: &Ingress) -> bool {
     let object = Kind::Ingress.at(&ingress.meta.key);
     let backends = targets(cx, &object, &of_ingress(ingress));
     if ingress_to_route::is_converted(cx, ingress) {
-        let grace = if ingress_to_route::is_rejected(cx, ingress) {SECRET_GRACE} else {ADDRESS_GRACE};
+        let grace = if ingress_to_route::is_rejected(cx, ingress) {
+            SECRET_GRACE
+        } else {
+            ADDRESS_GRACE
+        };
         let is_late = ingress
             .meta
             .created
@@ -186,8 +190,8 @@ fn targets(cx: &mut Context<'_>, object: &ObjectRef, targets: &[PortReference]) 
             continue;
         };
         let Key { name, .. } = &target.service;
-let port = &target.port;
-let ports = describe_ports(found);
+        let port = &target.port;
+        let ports = describe_ports(found);
         if !has_port(cx, found, port, object.kind == "Route") {
             let evidence = vec![
                 field(object, &target.path, format!("{name}:{port}")),
@@ -199,7 +203,7 @@ let ports = describe_ports(found);
             );
             let facts = [("service", &**name), ("port", &**port), ("ports", &*ports)];
             let cause = causes::BACKEND_PORT_MISSING;
-let confidence = Some(confidence::CERTAIN);
+            let confidence = Some(confidence::CERTAIN);
             failing |= report_pair(cx, cause, object, confidence, evidence, &facts);
             continue;
         }
@@ -274,14 +278,10 @@ fn missing_service(cx: &mut Context<'_>, object: &ObjectRef, target: &PortRefere
     ];
     let service = cx.look_up(Kind::Service, &cx.inventory().services, &target.service);
     let values = Comparison::absent(evidence[0].clone(), &service);
-    cx.confirm(
-        values,
-        cause,
-        object,
-        confidence::CERTAIN,
-        Vec::new(),
-        &facts,
-    );
+    let finding = Finding::new(cause, object, confidence::CERTAIN)
+        .facts(&facts)
+        .confirmed_by(values);
+    cx.report(finding);
     quota::behind_missing(cx, Kind::Service, &target.service, cause, &evidence);
     true
 }
@@ -294,7 +294,7 @@ fn gateways(cx: &mut Context<'_>, route: &Custom) -> bool {
         if !is_gateway {
             continue;
         }
-let Some(name) = parent["name"].as_str() else {
+        let Some(name) = parent["name"].as_str() else {
             continue;
         };
         let namespace = parent["namespace"]
@@ -311,19 +311,15 @@ let Some(name) = parent["name"].as_str() else {
         {
             cx.fail(format!("Gateway {} does not exist", gateway.key), "");
             let object = route.reference();
-let name = gateway.key.to_string();
+            let name = gateway.key.to_string();
             let parent = field(&object, "spec.parentRefs", &name);
             let values = Comparison::absent(parent, &Lookup::<()>::Absent);
             let cause = causes::GATEWAY_MISSING;
-let facts = [("gateway", &*name)];
-            cx.confirm(
-                values,
-                cause,
-                &object,
-                confidence::CERTAIN,
-                Vec::new(),
-                &facts,
-            );
+            let facts = [("gateway", &*name)];
+            let finding = Finding::new(cause, &object, confidence::CERTAIN)
+                .facts(&facts)
+                .confirmed_by(values);
+            cx.report(finding);
             failing = true;
         }
     }
@@ -350,14 +346,17 @@ fn missing_class(cx: &mut Context<'_>, ingress: &Ingress, object: &ObjectRef) ->
         let class = field(object, "spec.ingressClassName", &*ingress.class);
         let values = Comparison::absent(class, &Lookup::<()>::Absent);
         let cause = causes::INGRESS_CLASS_MISSING;
-let confidence = confidence::CERTAIN;
-        cx.confirm(values, cause, object, confidence, Vec::new(), &facts);
+        let confidence = confidence::CERTAIN;
+        let finding = Finding::new(cause, object, confidence)
+            .facts(&facts)
+            .confirmed_by(values);
+        cx.report(finding);
         return true;
     }
     // OpenShift's router and Traefik also serve an Ingress that has no class.
     let takes_any = |class: &Arc<Custom>| {
         let name = class.meta.name();
-let is_default = class.meta.annotations.is(DEFAULT, "true");
+        let is_default = class.meta.annotations.is(DEFAULT, "true");
         is_default || name.starts_with("openshift") || name.contains("traefik")
     };
     let is_ignored = ingress.class.is_empty()
@@ -370,7 +369,10 @@ let is_default = class.meta.annotations.is(DEFAULT, "true");
         cx.fail(title, "no IngressClass is the default");
         let evidence = vec![field(object, "status.loadBalancer.ingress", "none")];
         let cause = causes::INGRESS_WITHOUT_CLASS;
-        cx.report(cause, object, confidence::STRONG, evidence, &facts);
+        let finding = Finding::new(cause, object, confidence::STRONG)
+            .evidence(evidence)
+            .facts(&facts);
+        cx.report(finding);
     }
     is_ignored
 }
@@ -404,14 +406,11 @@ fn missing_address(cx: &mut Context<'_>, ingress: &Ingress, object: &ObjectRef) 
     }
     let fault = waiting.is_some() || served.is_some() || cx.findings.has_since(before);
     cx.fail(format!("Ingress {} has no address", ingress.meta.key), "");
-    cx.report_or_note(
-        fault,
-        causes::INGRESS_NO_ADDRESS,
-        object,
-        confidence::STRONG,
-        evidence,
-        &[("class", &ingress.class)],
-    );
+    let finding = Finding::new(causes::INGRESS_NO_ADDRESS, object, confidence::STRONG)
+        .evidence(evidence)
+        .fact("class", &ingress.class)
+        .noted_unless(fault);
+    cx.report(finding);
     cx.demote_if_deeper(causes::INGRESS_NO_ADDRESS, before);
     fault
 }

@@ -9,6 +9,7 @@ use crate::{
         Evidence, causes, confidence,
         engine::{
             context::Context,
+            findings::Finding,
             signal::{Signal, field},
         },
         lookup::{similar, workloads},
@@ -65,19 +66,17 @@ pub(crate) fn without_pods(cx: &mut Context<'_>, service: &Service) -> bool {
     );
     let usage = usage::of(cx, service);
     let object = service.reference();
-let used = usage.is_used();
+    let used = usage.is_used();
     let mut evidence = vec![field(&object, "spec.selector", selector.clone())];
     let Some(intended) = intended_workloads(cx, service).pop() else {
         let needed = usage.error_line.is_some() || usage.route.is_some();
         evidence.extend(usage.evidence());
-        return cx.report_or_note(
-            needed,
-            causes::SERVICE_WITHOUT_PODS,
-            &object,
-            confidence::SUPPORTED,
-            evidence,
-            &[("selector", &selector)],
-        );
+        let finding = Finding::new(causes::SERVICE_WITHOUT_PODS, &object, confidence::SUPPORTED)
+            .evidence(evidence)
+            .fact("selector", &selector)
+            .noted_unless(needed);
+        cx.report(finding);
+        return needed;
     };
     let differing = service
         .selector
@@ -105,8 +104,8 @@ let used = usage.is_used();
         })
         .collect();
     let wanted = wanted.join(",");
-let actual = actual.join(",");
-let backend = intended.reference().short();
+    let actual = actual.join(",");
+    let backend = intended.reference().short();
     let facts = [
         ("selector", &*selector),
         ("wanted", &*wanted),
@@ -128,14 +127,11 @@ let backend = intended.reference().short();
             workload::examine(cx, &intended);
         });
         let fault = primary && intended.desired > 0 && !workload::is_starting(cx, &intended);
-        cx.report_or_note(
-            fault,
-            causes::SERVICE_ROLE_VACANT,
-            &object,
-            confidence::SUPPORTED,
-            evidence,
-            &facts,
-        );
+        let finding = Finding::new(causes::SERVICE_ROLE_VACANT, &object, confidence::SUPPORTED)
+            .evidence(evidence)
+            .facts(&facts)
+            .noted_unless(fault);
+        cx.report(finding);
         cx.demote_if_deeper(causes::SERVICE_ROLE_VACANT, before);
         return fault;
     }
@@ -155,7 +151,7 @@ let backend = intended.reference().short();
     };
     let fault = intended.desired > 0 && (same_name || used || unserved || mistyped);
     let cause = causes::SERVICE_SELECTOR_MISMATCH;
-let confidence = fault.then_some(confidence);
+    let confidence = fault.then_some(confidence);
     report_pair(cx, cause, &object, confidence, evidence, &facts)
 }
 
@@ -168,14 +164,19 @@ pub(crate) fn selects_others(
     confidence: f64,
 ) -> bool {
     let index = cx.index(service.meta.namespace());
-    let selected = || index.workloads(&service.selector).filter(|workload| workload.ready > 0);
+    let selected = || {
+        index
+            .workloads(&service.selector)
+            .filter(|workload| workload.ready > 0)
+    };
     let is_selected = |workload: &Workload| workload.template_labels.contains(&service.selector);
     let named = index.all_workloads().iter().find(|workload| {
         workload.meta.key == service.meta.key
             && (is_selected(workload)
                 || workload.ready > 0 && index.services(&workload.template_labels).next().is_none())
     });
-    let Some(own) = named.or_else(|| selected().max_by_key(|workload| serves(workload, service))) else {
+    let Some(own) = named.or_else(|| selected().max_by_key(|workload| serves(workload, service)))
+    else {
         return false;
     };
     let Some(other) = selected().find(|workload| workload.meta.key != own.meta.key) else {
@@ -196,7 +197,7 @@ pub(crate) fn selects_others(
         || program(own) != program(other)
         || serves(own, service) != serves(other, service);
     let object = service.reference();
-let selector = service::format_selector(&service.selector);
+    let selector = service::format_selector(&service.selector);
     let labels = |workload: &Workload| {
         let labels = service::format_selector(&workload.template_labels);
         field(
@@ -208,7 +209,7 @@ let selector = service::format_selector(&service.selector);
     let declared = field(&object, "spec.selector", &selector);
     let evidence = vec![declared, labels(other), labels(own), error.evidence()];
     let own = own.reference().short();
-let other = other.reference().short();
+    let other = other.reference().short();
     let facts = [
         ("selector", &*selector),
         ("backend", &*own),
@@ -219,13 +220,10 @@ let other = other.reference().short();
     } else {
         confidence
     };
-    cx.report(
-        causes::SERVICE_SELECTS_OTHER_PODS,
-        &object,
-        confidence,
-        evidence,
-        &facts,
-    );
+    let finding = Finding::new(causes::SERVICE_SELECTS_OTHER_PODS, &object, confidence)
+        .evidence(evidence)
+        .facts(&facts);
+    cx.report(finding);
     true
 }
 
@@ -264,7 +262,7 @@ pub(crate) fn intended_workloads(cx: &Context<'_>, service: &Service) -> Vec<Arc
             )
         });
         let near = near.count();
-let all = service.selector.iter().count();
+        let all = service.selector.iter().count();
         let same_name = workload.meta.name() == name;
         let related = similar::extends(name, workload.meta.name());
         let close = equal + near == all || equal > 0 && equal + 1 == all;
@@ -340,7 +338,10 @@ pub(crate) fn report_stopped(
             &facts,
         );
     } else {
-        cx.note(causes::SCALED_TO_ZERO, &object, need, &facts);
+        let finding = Finding::note(causes::SCALED_TO_ZERO, &object)
+            .evidence(need)
+            .facts(&facts);
+        cx.report(finding);
     }
 }
 

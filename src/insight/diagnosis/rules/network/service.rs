@@ -7,7 +7,7 @@ use crate::{
     domain::{Conditions, Kind, Labels, Pod, Service, Text, Time, Workload, counted},
     insight::diagnosis::{
         causes, confidence,
-        engine::{context::Context, signal::field},
+        engine::{context::Context, findings::Finding, signal::field},
         logs::call::Fault,
         lookup::{hostnames, workloads},
         rules::{
@@ -147,12 +147,10 @@ fn endpoints(cx: &Context<'_>, service: &Service) -> Vec<Text> {
 fn stale_slices(cx: &mut Context<'_>, service: &Service, pods: &[Arc<Pod>]) -> bool {
     let index = cx.index(service.meta.namespace());
     let slices = index.slices(service.meta.name());
-    let Some(slice) = slices
-        .first()
-    else {
+    let Some(slice) = slices.first() else {
         return false;
     };
-if !slices.iter().all(|slice| slice.endpoints.is_empty()) {
+    if !slices.iter().all(|slice| slice.endpoints.is_empty()) {
         return false;
     }
     let settled = |at: Option<Time>| at.is_some_and(|at| cx.is_older_than(at, SLICE_DELAY));
@@ -167,7 +165,7 @@ if !slices.iter().all(|slice| slice.endpoints.is_empty()) {
     let Some(ready) = ready else {
         return false;
     };
-if !settled(service.meta.created.time()) {
+    if !settled(service.meta.created.time()) {
         return false;
     }
     let evidence = vec![
@@ -182,13 +180,13 @@ if !settled(service.meta.created.time()) {
         format!("Service {} has no endpoints", service.meta.key),
         "its pods are ready",
     );
-    cx.report(
+    let finding = Finding::new(
         causes::ENDPOINTS_NOT_UPDATED,
         &service.reference(),
         confidence::LIKELY,
-        evidence,
-        &[],
-    );
+    )
+    .evidence(evidence);
+    cx.report(finding);
     true
 }
 

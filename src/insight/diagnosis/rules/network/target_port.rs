@@ -67,7 +67,7 @@ fn declared<'p>(pod: &'p Pod, target: &'p str) -> impl Iterator<Item = &'p Port>
 
 fn wrong_protocol(cx: &mut Context<'_>, service: &Service, port: &ServicePort, pod: &Pod) -> bool {
     let target = ports::target(port);
-let wanted = ports::protocol(&port.protocol);
+    let wanted = ports::protocol(&port.protocol);
     let Some(served) = declared(pod, &target).next() else {
         return false;
     };
@@ -201,7 +201,7 @@ fn undeclared(
         (&*unserved_port(port.port), &*target),
     ];
     let cause = causes::SERVICE_TARGET_PORT_MISMATCH;
-let confidence = fault.then_some(confidence);
+    let confidence = fault.then_some(confidence);
     report_pair(cx, cause, &object, confidence, evidence, &facts)
 }
 

@@ -85,13 +85,17 @@ pub(crate) fn of(cx: &mut Context<'_>, service: &Service) -> Usage {
 /// Returns the newest error line in which a pod that is not behind the Service fails to reach it.
 fn client_error_line(cx: &Context<'_>, service: &Service) -> Option<Evidence> {
     let namespace = service.meta.namespace();
-let name = service.meta.name();
+    let name = service.meta.name();
     let named = cx.mentions(name);
-let addressed = cx.mentions(&service.cluster_ip);
+    let addressed = cx.mentions(&service.cluster_ip);
     let by_name = named.lines().filter(|(key, entry)| {
         (key.namespace == *namespace || entry.text.contains(&**namespace)) && fails_to_reach(entry)
     });
-let by_address: Vec<_> = if service.cluster_ip == "None" { Vec::new() } else { addressed.lines().collect() };
+    let by_address: Vec<_> = if service.cluster_ip == "None" {
+        Vec::new()
+    } else {
+        addressed.lines().collect()
+    };
     let is_outsider = |key: &LogKey| {
         let pod = cx.inventory().pods.find(&key.namespace, &key.pod);
         !key.previous
@@ -99,7 +103,8 @@ let by_address: Vec<_> = if service.cluster_ip == "None" { Vec::new() } else { a
                 key.namespace != *namespace || !pod.meta.labels.contains(&service.selector)
             })
     };
-let lines = by_address.into_iter()
+    let lines = by_address
+        .into_iter()
         .chain(by_name)
         .filter(|(key, _)| is_outsider(key));
     let (key, entry) = lines.min_by_key(|(_, entry)| entry.distance)?;

@@ -7,7 +7,7 @@ use crate::{
     insight::{
         diagnosis::{
             Evidence, causes, confidence,
-            engine::{comparison::Comparison, context::Context, signal::field},
+            engine::{comparison::Comparison, context::Context, findings::Finding, signal::field},
             lookup::{
                 controller_logs,
                 pod_stage::{self, Stage},
@@ -32,7 +32,11 @@ const DRAINERS: [&str; 2] = ["machine-config-controller", "kured"];
 /// Checks cordon, update, drain and virt-handler. Returns whether one of them is a fault.
 pub(crate) fn examine(cx: &mut Context<'_>, node: &Node) -> bool {
     let stuck = node.unschedulable && (drain(cx, node) || evacuations(cx, node));
-    let fault = if node_update::is_updating(node) || node_update::has_failed(node) {stuck || update::examine(cx, node)} else {cordon(cx, node) | stuck};
+    let fault = if node_update::is_updating(node) || node_update::has_failed(node) {
+        stuck || update::examine(cx, node)
+    } else {
+        cordon(cx, node) | stuck
+    };
     fault | (!node_update::is_rebooting(node, cx.case.now) && virt_handler(cx, node))
 }
 
@@ -69,7 +73,8 @@ fn cordon(cx: &mut Context<'_>, node: &Node) -> bool {
         } else {
             confidence::LIKELY
         };
-        cx.report(causes::NODE_CORDONED, &object, confidence, evidence, &[]);
+        let finding = Finding::new(causes::NODE_CORDONED, &object, confidence).evidence(evidence);
+        cx.report(finding);
     }
     blocks_pods
 }
@@ -96,12 +101,10 @@ fn drain(cx: &mut Context<'_>, node: &Node) -> bool {
     let log_line = log_line.or_else(|| controller_logs::find_line(cx, relevant));
     let drain_failure = drain_failure(cx, node);
     let evidence: Vec<Evidence> = drain_failure.clone().into_iter().chain(log_line).collect();
-    let Some(first) = evidence
-        .first()
-    else {
+    let Some(first) = evidence.first() else {
         return false;
     };
-if drain_failure.is_none() && !is_long(cx, node) {
+    if drain_failure.is_none() && !is_long(cx, node) {
         return false;
     }
     cx.fail("the drain is blocked", first.quote.to_string());
@@ -167,15 +170,12 @@ fn eviction_blocked(
     });
     let pdb = pdb.map_or_else(String::new, ToString::to_string);
     let cause = causes::DRAIN_BLOCKED;
-let facts = [("budget", &*pdb), ("node", node.meta.name())];
-    cx.confirm(
-        values,
-        cause,
-        &object,
-        confidence::CONFIRMED,
-        evidence,
-        &facts,
-    );
+    let facts = [("budget", &*pdb), ("node", node.meta.name())];
+    let finding = Finding::new(cause, &object, confidence::CONFIRMED)
+        .evidence(evidence)
+        .facts(&facts)
+        .confirmed_by(values);
+    cx.report(finding);
 }
 
 /// Reports a hung virt-handler: no VM can start although the node is ready.
@@ -215,14 +215,11 @@ fn virt_handler(cx: &mut Context<'_>, node: &Node) -> bool {
     evidence.extend(cx.last_event(&object, &node.meta, "NodeUnresponsive"));
     let values = Comparison::differs(evidence[0].clone(), "kubevirt.io/schedulable=true");
     let cause = causes::VIRT_HANDLER_NOT_RUNNING;
-let facts = [("nodes", &**node.meta.name())];
-    cx.confirm(
-        values,
-        cause,
-        &handler.reference(),
-        confidence::CONFIRMED,
-        evidence,
-        &facts,
-    );
+    let facts = [("nodes", &**node.meta.name())];
+    let finding = Finding::new(cause, &handler.reference(), confidence::CONFIRMED)
+        .evidence(evidence)
+        .facts(&facts)
+        .confirmed_by(values);
+    cx.report(finding);
     true
 }

@@ -9,7 +9,7 @@ use crate::{
     insight::{
         diagnosis::{
             Evidence, causes, confidence,
-            engine::{comparison::Comparison, context::Context, signal::field},
+            engine::{comparison::Comparison, context::Context, findings::Finding, signal::field},
             lookup::{controller_logs, pod_stage},
         },
         upgrades::node_update,
@@ -60,8 +60,11 @@ fn report_condition(
 ) {
     evidence.insert(0, condition_evidence(node, condition));
     let object = node.reference();
-let values = Comparison::failing(&evidence[0], condition);
-    cx.confirm(values, cause, &object, confidence::CERTAIN, evidence, &[]);
+    let values = Comparison::failing(&evidence[0], condition);
+    let finding = Finding::new(cause, &object, confidence::CERTAIN)
+        .evidence(evidence)
+        .confirmed_by(values);
+    cx.report(finding);
 }
 
 /// Checks the node that a pod runs on.
@@ -95,13 +98,8 @@ pub(crate) fn awaits(cx: &mut Context<'_>, pod: &Pod) {
     };
     let node = ObjectRef::new("Node", "", name);
     let ready = field(&node, "status.conditions[Ready]", format!("back at {back}"));
-    cx.report(
-        causes::NODE_RETURNED,
-        &node,
-        confidence::STRONG,
-        vec![ready],
-        &[],
-    );
+    let finding = Finding::new(causes::NODE_RETURNED, &node, confidence::STRONG).evidence([ready]);
+    cx.report(finding);
     cx.skip("Containers and logs", "its node has only just come back");
 }
 
@@ -208,7 +206,7 @@ fn certificate_rejected(cx: &mut Context<'_>, node: &Node) -> Option<Evidence> {
 /// Examines a node. Returns whether it has a fault.
 pub(crate) fn examine(cx: &mut Context<'_>, node: &Node) -> bool {
     let object = node.reference();
-let conditions = node.conditions.as_slice();
+    let conditions = node.conditions.as_slice();
     if !conditions.holds("Ready") && node_update::is_rebooting(node, cx.case.now) {
         cx.skip("Conditions", "the node is rebooting for its update");
         return update::examine(cx, node);

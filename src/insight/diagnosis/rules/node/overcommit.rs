@@ -9,7 +9,7 @@ use crate::{
         capacity::{self, NodeCapacity},
         diagnosis::{
             Evidence, causes, confidence,
-            engine::{comparison::Comparison, context::Context, signal::field},
+            engine::{comparison::Comparison, context::Context, findings::Finding, signal::field},
         },
     },
     inventory::RequestTotals,
@@ -30,8 +30,8 @@ pub(crate) fn examine(cx: &mut Context<'_>, node: &Node, object: &ObjectRef) -> 
     let profile = cx.case.profile;
     let load = capacity::blade(cx.inventory(), profile, node);
     // the requests of some pods can exceed the threshold, but cannot prove that it is kept
-    if load.level == Level::Ok && let Some(reason) =
-        capacity::uncounted_pods(cx.inventory())
+    if load.level == Level::Ok
+        && let Some(reason) = capacity::uncounted_pods(cx.inventory())
     {
         cx.unknown("requests were not checked", format!("pods {reason}"));
         return false;
@@ -50,7 +50,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, node: &Node, object: &ObjectRef) -> 
         return false;
     }
     let pods = by_requests(cx, &load);
-    let evidence = pods
+    let evidence: Vec<_> = pods
         .iter()
         .take(MAX_NAMED)
         .map(|pod| request_evidence(cx, pod))
@@ -68,8 +68,12 @@ pub(crate) fn examine(cx: &mut Context<'_>, node: &Node, object: &ObjectRef) -> 
     facts.extend(enough.as_deref().map(|names| ("enough", names)));
     let total = field(object, "(sum of its pods' requests)", &requests);
     let cause = causes::NODE_CROWDED;
-let values = Comparison::exceeds(&total, load.level, Level::Ok);
-    cx.confirm(values, cause, object, confidence::CERTAIN, evidence, &facts);
+    let values = Comparison::exceeds(&total, load.level, Level::Ok);
+    let finding = Finding::new(cause, object, confidence::CERTAIN)
+        .evidence(evidence)
+        .facts(&facts)
+        .confirmed_by(values);
+    cx.report(finding);
     true
 }
 

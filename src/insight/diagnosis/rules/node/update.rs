@@ -7,6 +7,7 @@ use crate::{
             Evidence, causes, confidence,
             engine::{
                 context::{Context, span},
+                findings::Finding,
                 signal::field,
             },
         },
@@ -26,19 +27,25 @@ pub(crate) fn examine(cx: &mut Context<'_>, node: &Node) -> bool {
     let evidence: Vec<Evidence> = quotes.filter(|item| !item.quote.is_empty()).collect();
     if node_update::is_on_time(node, cx.case.now) {
         cx.pass("the node is being updated", annotation(STATE));
-        cx.note(causes::NODE_UPDATING, &object, evidence, &[]);
+        cx.report(Finding::note(causes::NODE_UPDATING, &object).evidence(evidence));
     } else if node_update::has_failed(node) {
         cx.fail("the update of the node has failed", annotation(REASON));
         let cause = causes::NODE_UPDATE_FAILED;
-let facts = [("message", annotation(REASON))];
-        cx.report(cause, &object, confidence::STRONG, evidence, &facts);
+        let facts = [("message", annotation(REASON))];
+        let finding = Finding::new(cause, &object, confidence::STRONG)
+            .evidence(evidence)
+            .facts(&facts);
+        cx.report(finding);
     } else {
         let since = node_update::cordoned_since(node);
         let lasted = since.map_or_else(String::new, |since| span(cx.age(since)));
         cx.fail("the update of the node takes too long", &lasted);
         let cause = causes::NODE_UPDATE_SLOW;
-let facts = [("lasted", &*lasted)];
-        cx.report(cause, &object, confidence::SUPPORTED, evidence, &facts);
+        let facts = [("lasted", &*lasted)];
+        let finding = Finding::new(cause, &object, confidence::SUPPORTED)
+            .evidence(evidence)
+            .facts(&facts);
+        cx.report(finding);
     }
     !node_update::is_on_time(node, cx.case.now)
 }

@@ -4,7 +4,7 @@ use crate::{
     domain::{Custom, ObjectRef},
     insight::diagnosis::{
         Evidence, causes, confidence,
-        engine::context::Context,
+        engine::{context::Context, findings::Finding},
         lookup::{
             conditions,
             pod_stage::{self, Stage},
@@ -19,7 +19,7 @@ const MAX_PODS: usize = 4;
 /// Examines the unhealthy pods in an operator's related namespaces.
 pub(crate) fn operands(cx: &mut Context<'_>, operator: &Custom) {
     let inventory = cx.inventory();
-let reference = operator.reference();
+    let reference = operator.reference();
     let related = operator.list("status.relatedObjects").iter();
     let unhealthy: Vec<ObjectRef> = related
         .filter(|related| related["resource"] == "namespaces")
@@ -47,6 +47,9 @@ let reference = operator.reference();
     let message = evidence.first().map(|first| first.quote.clone());
     let facts = [("message", message.as_deref().unwrap_or_default())];
     let cause = causes::CLUSTER_OPERATOR_DEGRADED;
-    cx.report(cause, &reference, confidence::SUPPORTED, evidence, &facts);
+    let finding = Finding::new(cause, &reference, confidence::SUPPORTED)
+        .evidence(evidence)
+        .facts(&facts);
+    cx.report(finding);
     cx.explain(|found| found.cause == cause, before, confidence::POSSIBLE);
 }

@@ -46,7 +46,7 @@ pub(crate) fn is_shipped(inventory: &Inventory, object: &ObjectRef) -> bool {
 /// Returns whether it did.
 pub(crate) fn leave_to_operator(cx: &mut Context<'_>, subject: &ObjectRef) -> bool {
     let inventory = cx.inventory();
-let namespace = &subject.key.namespace;
+    let namespace = &subject.key.namespace;
     let is_shipped = is_shipped(inventory, subject);
     if !is_shipped && !namespace.starts_with("openshift-") {
         return false;

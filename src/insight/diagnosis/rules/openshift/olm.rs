@@ -4,7 +4,7 @@ use crate::{
     domain::{Conditions, Custom, Job, Object, ObjectRef, counted},
     insight::diagnosis::{
         causes, confidence,
-        engine::{context::Context, signal::field},
+        engine::{context::Context, findings::Finding, signal::field},
     },
     inventory::Inventory,
 };
@@ -29,7 +29,7 @@ pub(crate) fn operator_groups(cx: &mut Context<'_>, object: &Custom) -> bool {
         return false;
     }
     let inventory = cx.inventory();
-let namespace = object.meta.namespace();
+    let namespace = object.meta.namespace();
     if !inventory.is_listed("OperatorGroup") {
         cx.unknown("OperatorGroups were not checked", "they were not read");
         return false;
@@ -40,7 +40,7 @@ let namespace = object.meta.namespace();
         .flat_map(|table| table.in_namespace(namespace));
     let names: Vec<&str> = groups.map(|group| &**group.meta.name()).collect();
     let count = counted(names.len(), "OperatorGroup");
-let listed = names.join(", ");
+    let listed = names.join(", ");
     let text = format!("{namespace} has {count}");
     cx.check(&text, names.len() == 1, &listed);
     if names.len() == 1 {
@@ -52,8 +52,11 @@ let listed = names.join(", ");
         field(&reference, "status.currentCSV", "none"),
     ];
     let cause = causes::SUBSCRIPTION_OPERATORGROUP_COUNT;
-let facts = [("count", &*count), ("groups", &*listed)];
-    cx.report(cause, &reference, confidence::STRONG, evidence, &facts);
+    let facts = [("count", &*count), ("groups", &*listed)];
+    let finding = Finding::new(cause, &reference, confidence::STRONG)
+        .evidence(evidence)
+        .facts(&facts);
+    cx.report(finding);
     true
 }
 

@@ -33,7 +33,7 @@ fn required(pod: &Pod) -> impl Iterator<Item = Use<'_>> {
 /// Reports a reference to an object or a key that is known to be absent.
 fn look_up(cx: &mut Context<'_>, pod: &Pod, used: &Use<'_>) {
     let object = pod.reference();
-let name = &used.object.key.name;
+    let name = &used.object.key.name;
     let key = used.key.map_or("", |key| key);
     let (cause, fact, level) = match (mounts::keys(cx, &used.object), &*used.object.kind) {
         (Lookup::Absent, "Secret") => (causes::MISSING_SECRET, "secret", confidence::POSSIBLE),
@@ -44,18 +44,20 @@ let name = &used.object.key.name;
         _ => return,
     };
     let evidence = vec![field(&object, &used.path, &**used.key.unwrap_or(name))];
-    cx.report(
-        cause,
-        &object,
-        level,
-        evidence,
-        &[(fact, name), ("key", key)],
-    );
+    let finding = Finding::new(cause, &object, level)
+        .evidence(evidence)
+        .fact(fact, name)
+        .fact("key", key);
+    cx.report(finding);
 }
 
 /// Compares a key that is reported as missing with the keys of its object.
 pub(crate) fn with_keys(cx: &Context<'_>, mut finding: Finding) -> Finding {
-    let pod = if finding.object.kind == "Pod" { cx.inventory().pods.get(&finding.object.key) } else { None };
+    let pod = if finding.object.kind == "Pod" {
+        cx.inventory().pods.get(&finding.object.key)
+    } else {
+        None
+    };
     let lacking = pod.zip(finding.facts.get("key")).and_then(|(pod, wanted)| {
         let uses = required(pod).filter(|used| used.key.is_some_and(|key| **key == **wanted));
         uses.map(|used| (mounts::keys(cx, &used.object).found(), used))
@@ -91,19 +93,19 @@ pub(crate) fn missing_keys(cx: &mut Context<'_>, pod: &Pod) {
             continue;
         };
         let holder = format!("{} {}", used.object.kind, used.object.key.name);
-let keys = join_truncated(&keys, MAX_KEYS);
+        let keys = join_truncated(&keys, MAX_KEYS);
         let values = Comparison::between(
             field(&pod.reference(), &used.path, &**key),
             field(&used.object, "data", format!("keys: {keys}")),
         );
         let facts = [("key", &**key), ("in", &*holder), ("keys", &*keys)];
-        cx.confirm(
-            values,
+        let finding = Finding::new(
             causes::MISSING_CONFIG_KEY,
             &pod.reference(),
             confidence::CERTAIN,
-            Vec::new(),
-            &facts,
-        );
+        )
+        .facts(&facts)
+        .confirmed_by(values);
+        cx.report(finding);
     }
 }

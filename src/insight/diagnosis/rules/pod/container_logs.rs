@@ -6,7 +6,7 @@ use crate::{
         causes, confidence,
         engine::{
             context::Context,
-            findings::Remark,
+            findings::{Finding, Remark},
             signal::{Signal, field},
         },
         logs::{
@@ -198,8 +198,11 @@ pub(crate) fn repeated_error(
     ];
     let evidence = vec![Signal::entry("log:app", &key, &entry, None).evidence()];
     let cause = causes::ERROR_BEHIND_PROBE;
-let object = pod.reference();
-    cx.report(cause, &object, confidence::POSSIBLE, evidence, &facts);
+    let object = pod.reference();
+    let finding = Finding::new(cause, &object, confidence::POSSIBLE)
+        .evidence(evidence)
+        .facts(&facts);
+    cx.report(finding);
     true
 }
 
@@ -246,5 +249,8 @@ pub(crate) fn unexplained(
         ("known", &*no_quote_reason(cx, pod, status)),
         ("previous", if is_previous { " --previous" } else { "" }),
     ];
-    cx.report(cause, &pod.reference(), confidence, evidence, &facts);
+    let finding = Finding::new(cause, &pod.reference(), confidence)
+        .evidence(evidence)
+        .facts(&facts);
+    cx.report(finding);
 }

@@ -21,7 +21,7 @@ use crate::{
 /// Examines a failing container.
 pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod, status: &ContainerStatus) {
     let object = pod.reference();
-let name = &status.name;
+    let name = &status.name;
     let end = status.last_termination();
     let exit = end.map(|end| end.exit_code);
     for signal in [errors::waiting(pod, status), errors::ended(pod, status)]
@@ -50,7 +50,11 @@ let name = &status.name;
     let is_resolved = resolve::errors(cx, pod, name, &errors::of(cx, pod, status));
     probes::examine(cx, pod, status, is_matched || is_resolved);
     let was_stopped = cx.has_any_cause(&[causes::LIVENESS_PROBE_KILL, causes::STARTUP_PROBE_KILL]);
-    let fatal = if was_stopped {None} else {container_logs::fatal_error(cx, pod, status)};
+    let fatal = if was_stopped {
+        None
+    } else {
+        container_logs::fatal_error(cx, pod, status)
+    };
     cx.fatal_errors.extend(fatal.as_ref().map(Signal::evidence));
     let is_explained = is_resolved
         || was_stopped
@@ -98,7 +102,7 @@ fn clean_exit(cx: &mut Context<'_>, pod: &Pod, status: &ContainerStatus, end: &T
     }
     let path = format!("{}.reason", log_tail::termination_path(status));
     let object = pod.reference();
-let lines = log_tail::last_lines(cx, pod, status);
+    let lines = log_tail::last_lines(cx, pod, status);
     let mut evidence = vec![field(&object, &path, &*end.reason)];
     evidence.extend(lines.iter().map(Signal::evidence));
     // A program stopped after a failed probe also exits with 0. Only events distinguish the two
@@ -107,8 +111,16 @@ let lines = log_tail::last_lines(cx, pod, status);
     let is_probed = container.is_some_and(|own| own.liveness.is_some() || own.startup.is_some());
     let lacks_events = is_probed && cx.events("Pod", pod).is_empty();
     // Some programs log an error and exit with 0 anyway.
-    let level = if lacks_events || cx.has_root_cause(confidence::SUPPORTED) {confidence::SUPPORTED} else {confidence::STRONG};
+    let level = if lacks_events || cx.has_root_cause(confidence::SUPPORTED) {
+        confidence::SUPPORTED
+    } else {
+        confidence::STRONG
+    };
     let cause = causes::PROCESS_EXITS_CLEANLY;
-let facts = [("container", &*status.name)];
-    cx.report(cause, &object, level, evidence, &facts);
+    let facts = [("container", &*status.name)];
+    cx.report(
+        Finding::new(cause, &object, level)
+            .evidence(evidence)
+            .facts(&facts),
+    );
 }

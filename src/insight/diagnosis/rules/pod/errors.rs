@@ -19,14 +19,22 @@ pub(crate) fn of(cx: &Context<'_>, pod: &Pod, status: &ContainerStatus) -> Vec<S
     if end.is_some_and(|end| end.reason == "OOMKilled") {
         return Vec::new();
     }
-    let ended = if end.is_some_and(|end| !end.message.is_empty()) { ended(pod, status) } else { None };
+    let ended = if end.is_some_and(|end| !end.message.is_empty()) {
+        ended(pod, status)
+    } else {
+        None
+    };
     let mut all = Vec::from_iter(waiting(pod, status).filter(is_runtime_error).or(ended));
     let probes = ["liveness", "startup", "readiness"].into_iter();
     let probes: Vec<_> = probes
         .filter_map(|name| probe_failures::failing(cx, pod, status, name))
         .collect();
     let was_stopped = probes.iter().any(|failure| failure.killed.is_some());
-    let exit = if was_stopped { None } else { end.map(|end| end.exit_code) };
+    let exit = if was_stopped {
+        None
+    } else {
+        end.map(|end| end.exit_code)
+    };
     if let Some((key, digest)) = log_tail::failure_log(cx, pod, status) {
         let has_error = digest.errors().any(|entry| entry.role >= Role::Error);
         let is_telling = |entry: &&Entry| match exit {
@@ -36,7 +44,7 @@ pub(crate) fn of(cx: &Context<'_>, pod: &Pod, status: &ContainerStatus) -> Vec<S
             }
             None => entry.count > 1 || entry.matches,
         };
-let fatal = exit.and(digest.fatal.as_ref()).into_iter();
+        let fatal = exit.and(digest.fatal.as_ref()).into_iter();
         let others = digest.entries.iter().rev().filter(is_telling);
         let others = others.filter(|entry| {
             let is_last_words = exit.is_some_and(|code| code != 0) && entry.distance < 4;
@@ -67,7 +75,7 @@ pub(crate) fn waiting(pod: &Pod, status: &ContainerStatus) -> Option<Signal> {
         return None;
     };
     let name = &status.name;
-let topic = format!("waiting:{reason}");
+    let topic = format!("waiting:{reason}");
     let path = format!("status.containerStatuses[{name}].state.waiting.message");
     let signal = Signal::field(&pod.reference(), topic, &path, or_reason(message, reason));
     Some(with_container_facts(signal, pod, status))
@@ -87,7 +95,7 @@ pub(crate) fn ended(pod: &Pod, status: &ContainerStatus) -> Option<Signal> {
     };
     let reason = format!("{} (exit code {})", end.reason, end.exit_code);
     let path = log_tail::termination_path(status);
-let text = or_reason(&end.message, &reason);
+    let text = or_reason(&end.message, &reason);
     let signal = Signal::field(&pod.reference(), topic, &path, text).with_exit(end.exit_code);
     Some(with_container_facts(signal, pod, status))
 }

@@ -19,6 +19,7 @@ use crate::{
             engine::{
                 comparison::Comparison,
                 context::Context,
+                findings::Finding,
                 signal::{Signal, field},
             },
             lookup::{
@@ -175,7 +176,7 @@ fn own_status(cx: &Context<'_>, pod: &Pod, status: &ContainerStatus) -> Containe
 
 fn failed(cx: &mut Context<'_>, pod: &Pod) {
     let object = pod.reference();
-let topic = format!("pod:{}", pod.reason);
+    let topic = format!("pod:{}", pod.reason);
     let text = errors::or_reason(&pod.message, &pod.reason);
     let signal = Signal::field(&object, topic, "status.message", text);
     cx.match_runbooks(&signal.with("node", pod.node.as_deref().unwrap_or_default()));
@@ -195,13 +196,10 @@ fn stuck(cx: &mut Context<'_>, pod: &Pod) {
     fuse::teardown::examine(cx, pod);
     if !pod.meta.finalizers.is_empty() {
         let finalizers = pod.meta.finalizers.join(", ");
-        cx.report(
-            causes::FINALIZER_STUCK,
-            &object,
-            confidence::SUPPORTED,
-            vec![field(&object, "metadata.finalizers", finalizers.clone())],
-            &[("finalizer", &finalizers)],
-        );
+        let finding = Finding::new(causes::FINALIZER_STUCK, &object, confidence::SUPPORTED)
+            .evidence([field(&object, "metadata.finalizers", finalizers.clone())])
+            .fact("finalizer", &finalizers);
+        cx.report(finding);
     }
     mount::unmount(cx, pod);
 }
@@ -242,11 +240,11 @@ fn missing_claim<T>(cx: &mut Context<'_>, pod: &Pod, key: &Key, claim: &Lookup<T
     if !claim.is_absent() {
         return;
     }
-let Some(volume) = volume else {
+    let Some(volume) = volume else {
         return;
     };
     let object = pod.reference();
-let volume = &volume.name;
+    let volume = &volume.name;
     let path = format!("spec.volumes[{volume}].persistentVolumeClaim.claimName");
     let others = cx.inventory().claims.in_namespace(&key.namespace);
     let near = similar::nearest(&key.name, others.map(|other| other.meta.name().to_string()));
@@ -257,15 +255,11 @@ let volume = &volume.name;
     );
     let values = Comparison::absent(field(&object, &path, &*key.name), claim);
     let cause = causes::PVC_MISSING;
-let facts = [("claim", &*key.name), ("hint", &hint)];
-    cx.confirm(
-        values,
-        cause,
-        &object,
-        confidence::CONFIRMED,
-        vec![],
-        &facts,
-    );
+    let facts = [("claim", &*key.name), ("hint", &hint)];
+    let finding = Finding::new(cause, &object, confidence::CONFIRMED)
+        .facts(&facts)
+        .confirmed_by(values);
+    cx.report(finding);
 }
 
 /// Checks for problems that a ready pod can still have. Returns whether it is failing.

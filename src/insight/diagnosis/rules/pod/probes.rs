@@ -7,7 +7,7 @@ use crate::{
         engine::{
             comparison::Comparison,
             context::Context,
-            findings::Remark,
+            findings::{Finding, Remark},
             signal::{Signal, field},
         },
         lookup::probe_failures::{FailingProbe, failing, misconfiguration},
@@ -48,16 +48,18 @@ fn report(
     log_explains: bool,
 ) {
     let name = failure.name;
-let end = status.last_termination();
+    let end = status.last_termination();
     let is_readiness = name == "readiness";
     let mistake = misconfiguration(cx, pod, status, failure);
     let is_definite = mistake
         .iter()
         .any(|found| found.confidence >= confidence::CONFIRMED);
     let has_effect = if is_readiness {
-            matches!(status.state, ContainerState::Running(_))
-                && (end.is_none() || !cx.has_root_cause(confidence::POSSIBLE))
-        } else {end.is_some()};
+        matches!(status.state, ContainerState::Running(_))
+            && (end.is_none() || !cx.has_root_cause(confidence::POSSIBLE))
+    } else {
+        end.is_some()
+    };
     if is_readiness && status.ready || !is_definite && !has_effect {
         return;
     }
@@ -71,7 +73,11 @@ let end = status.last_termination();
         _ => confidence::WEAK,
     };
     let is_plausible = !log_explains && (is_readiness || by_events >= confidence::LIKELY);
-    let mistake = if is_definite || is_plausible { mistake } else { None };
+    let mistake = if is_definite || is_plausible {
+        mistake
+    } else {
+        None
+    };
     let (kind, actual) = mistake
         .as_ref()
         .map_or(("", ""), |found| (found.kind, &found.actual));
@@ -93,7 +99,7 @@ let end = status.last_termination();
         .collect();
     let observed = mistake.iter().flat_map(|found| &found.evidence);
     let definite = if is_definite { declared.clone() } else { None };
-let values = observed
+    let values = observed
         .clone()
         .next()
         .or(evidence.first())
@@ -117,7 +123,11 @@ let values = observed
     let is_symptom =
         !is_definite && (log_explains || container_logs::repeated_error(cx, pod, status, name));
     let before = cx.findings.mark();
-    cx.confirm(values, &id, &object, level, evidence, &facts);
+    let finding = Finding::new(&id, &object, level)
+        .evidence(evidence)
+        .facts(&facts)
+        .confirmed_by(values);
+    cx.report(finding);
     if is_symptom {
         cx.findings.remark(before, |_| true, Remark::Symptom);
     }

@@ -7,6 +7,7 @@ use crate::{
             causes,
             engine::{
                 context::{Context, span},
+                findings::Finding,
                 signal::field,
             },
             lookup::{log_tail, workloads},
@@ -45,5 +46,8 @@ fn report(cx: &mut Context<'_>, pod: &Pod, crash: Crash<'_>) {
         ("container", &*status.name),
         ("lasted", &span(crash.run_length())),
     ];
-    cx.note(causes::CONTAINER_CRASHED, &object, evidence, &facts);
+    let finding = Finding::note(causes::CONTAINER_CRASHED, &object)
+        .evidence(evidence)
+        .facts(&facts);
+    cx.report(finding);
 }

@@ -64,12 +64,13 @@ fn is_callers_fault(cx: &mut Context<'_>, server: &Pod, error: &Repeated) -> boo
         return false;
     }
     let namespace = server.meta.namespace();
-let logs = cx.case.logs;
+    let logs = cx.case.logs;
     let client = logs.in_namespace(namespace).find_map(|key| {
         let client = cx.inventory().pods.find(namespace, &key.pod)?;
-        let digest = cx
-            .digest(key)?;
-if client.meta.labels == server.meta.labels { return None; }
+        let digest = cx.digest(key)?;
+        if client.meta.labels == server.meta.labels {
+            return None;
+        }
         let entry = digest
             .errors()
             .rfind(|entry| Wording::of(&entry.text).has(Sense::Rejection))?;
@@ -141,7 +142,13 @@ fn frequent_errors(
         is_platform_namespace(pod.meta.namespace()) || csi_drivers::is_driver(&pod.spec);
     let mut is_explained = if is_platform {
         match_runbooks(cx, &signals);
-        let is_unclear = |found: &Finding| if found.confirmed {found.confidence < confidence::CONFIRMED} else {found.confidence <= confidence::SUPPORTED};
+        let is_unclear = |found: &Finding| {
+            if found.confirmed {
+                found.confidence < confidence::CONFIRMED
+            } else {
+                found.confidence <= confidence::SUPPORTED
+            }
+        };
         cx.findings.remark(before, is_unclear, Remark::Superseded);
         resolve::denial(cx, &signals);
         signals
@@ -209,14 +216,12 @@ fn quote(
     let facts = repeated_errors::facts(first);
     let facts = facts.iter().map(|(name, value)| (*name, value.as_str()));
     let facts: Vec<_> = facts.chain([("container", &*log.key.container)]).collect();
-    cx.report_or_note(
-        fault,
-        cause,
-        &signal.object,
-        confidence::WEAK,
-        evidence,
-        &facts,
-    )
+    let finding = Finding::new(cause, &signal.object, confidence::WEAK)
+        .evidence(evidence)
+        .facts(&facts)
+        .noted_unless(fault);
+    cx.report(finding);
+    fault
 }
 
 fn signal(pod: &Pod, log: &RunningLog<'_>, error: &Repeated) -> Signal {
@@ -228,8 +233,11 @@ fn signal(pod: &Pod, log: &RunningLog<'_>, error: &Repeated) -> Signal {
 /// Adds the line before a new error to the causes that quote the error. Returns whether any does.
 fn add_line_before(cx: &mut Context<'_>, signal: &Signal, error: &Repeated) -> bool {
     let quote = signal.evidence().quote;
-    let line =
-        if error.course.onset == Onset::New { repeated_errors::line_before(signal, error) } else { None };
+    let line = if error.course.onset == Onset::New {
+        repeated_errors::line_before(signal, error)
+    } else {
+        None
+    };
     let quotes = |found: &Finding| found.evidence.iter().any(|item| item.quote == quote);
     let remark = Remark::Supported(line.into_iter().collect());
     cx.findings.remark(Mark::START, quotes, remark);

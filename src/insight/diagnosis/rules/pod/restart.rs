@@ -133,7 +133,7 @@ fn site(finding: &Finding) -> Option<&ObjectRef> {
 /// Whether a finding explains the failure of a pod by something that a restart leaves as it is.
 fn blames_another(cx: &Context<'_>, finding: &Finding, pod: &ObjectRef) -> bool {
     let inventory = cx.inventory();
-let object = &finding.object;
+    let object = &finding.object;
     !finding.symptom
         && finding.confidence >= confidence::WEAK
         && finding.quotes(pod)
@@ -146,7 +146,7 @@ let object = &finding.object;
 /// Finds a pod that its controller leaves on an old revision, if the changes can bear on its failure.
 fn old_revision(cx: &Context<'_>, pod: &Pod, failure: &Finding) -> Option<Outdated> {
     let changes = revision::withheld(cx.inventory(), pod)?;
-let areas = areas(failure);
+    let areas = areas(failure);
     let is_relevant = areas.is_empty()
         || changes.is_empty()
         || changes
@@ -230,7 +230,10 @@ fn old_settings(
 
 /// Returns the first label of a host name, or a whole IP address.
 fn short_name(endpoint: &Endpoint) -> &str {
-match endpoint.host.split('.').next() { Some(label) if endpoint.ip().is_none() => label, _ => &endpoint.host, }
+    match endpoint.host.split('.').next() {
+        Some(label) if endpoint.ip().is_none() => label,
+        _ => &endpoint.host,
+    }
 }
 
 impl Run<'_> {
@@ -243,7 +246,7 @@ impl Run<'_> {
         error: &Evidence,
     ) -> Option<Outdated> {
         let service = cx.service_at(&used.host);
-let port = used.port?;
+        let port = used.port?;
         let name = service
             .as_ref()
             .map_or(short_name(used), |found| found.meta.name());
@@ -259,7 +262,11 @@ let port = used.port?;
             .iter()
             .any(|found| found.ports.iter().all(|own| own.port != port));
         declared.iter().find_map(|(at, host)| {
-            let beside = if is_same_host(at) { settings.port_beside(host) } else { None };
+            let beside = if is_same_host(at) {
+                settings.port_beside(host)
+            } else {
+                None
+            };
             let setting: &Setting = beside.unwrap_or(host);
             let (holder, _) = setting.holder()?;
             let confidence = match mounts::changed(cx, holder) {
@@ -278,7 +285,11 @@ let port = used.port?;
                 runbook: causes::POD_OLDER_THAN_CONFIGURATION,
                 confidence,
                 evidence: vec![setting.evidence()],
-                values: if confidence >= confidence::CONFIRMED { values } else { None },
+                values: if confidence >= confidence::CONFIRMED {
+                    values
+                } else {
+                    None
+                },
                 facts,
                 awaited: None,
             })
@@ -373,11 +384,15 @@ let port = used.port?;
             .filter(|(changed, _)| !known.is_empty() || cx.is_newer_than(*changed, RECENT))
             .max_by_key(|(changed, used)| (used.is_frozen, *changed))?;
         let object = &used.object;
-let delay = changed.duration_since(self.started).as_secs();
+        let delay = changed.duration_since(self.started).as_secs();
         Some(Outdated {
             runbook: causes::POD_OLDER_THAN_CONFIGURATION,
             // A program may have read the new content of a mounted directory by itself.
-            confidence: if used.is_frozen || known.iter().any(|found| found.object == *object) {confidence::STRONG} else {confidence::LIKELY},
+            confidence: if used.is_frozen || known.iter().any(|found| found.object == *object) {
+                confidence::STRONG
+            } else {
+                confidence::LIKELY
+            },
             evidence: vec![field(object, "data", format!("changed at {changed}"))],
             values: None,
             facts: vec![("holder", name(object)), ("delay", span(delay))],

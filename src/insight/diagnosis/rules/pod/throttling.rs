@@ -8,6 +8,7 @@ use crate::{
         causes, confidence,
         engine::{
             context::Context,
+            findings::Finding,
             signal::{Signal, field},
         },
         lookup::{probe_failures::FailingProbe, workloads},
@@ -77,9 +78,9 @@ fn report(
         return false;
     };
     let object = pod.reference();
-let name = &container.name;
+    let name = &container.name;
     let limit = limit.to_string();
-let percent = format!("{:.0}", share * 100.0);
+    let percent = format!("{:.0}", share * 100.0);
     let measured = format!(
         "{name} was throttled in {percent}% of its CPU periods in the last {THROTTLING_MINUTES} min"
     );
@@ -106,8 +107,16 @@ let percent = format!("{:.0}", share * 100.0);
     }
     let cause = causes::CPU_THROTTLED;
     match fault {
-        Some((_, confidence)) => cx.report(cause, &object, confidence, evidence, &facts),
-        None => cx.note(cause, &object, evidence, &facts),
+        Some((_, confidence)) => cx.report(
+            Finding::new(cause, &object, confidence)
+                .evidence(evidence)
+                .facts(&facts),
+        ),
+        None => cx.report(
+            Finding::note(cause, &object)
+                .evidence(evidence)
+                .facts(&facts),
+        ),
     }
     true
 }

@@ -114,7 +114,7 @@ pub(super) fn failed_start(cx: &mut Context<'_>, guest: &Guest, start: &PveTask)
     let mut evidence = task::failure_evidence(cx, start);
     evidence.push(status(guest));
     let id = guest.id.to_string();
-let reason = start.failure_reason();
+    let reason = start.failure_reason();
     let mut facts = vec![("reason", reason)];
     let cause = causes::GUEST_START_FAILED;
     if start.names_its_cause() {
@@ -138,7 +138,9 @@ let reason = start.failure_reason();
     }
     let volumes = guest.volumes().into_iter();
     let on_host = volumes.filter(|volume| volume.storage().is_none());
-    let on_host: Vec<String> = on_host.map(|volume| format!("{} {}", volume.key, volume.id)).collect();
+    let on_host: Vec<String> = on_host
+        .map(|volume| format!("{} {}", volume.key, volume.id))
+        .collect();
     let on_host = on_host.join(", ");
     match guest.kind {
         GuestKind::Lxc => facts.push(("container_id", &id)),

@@ -12,6 +12,7 @@ use crate::{
             engine::{
                 comparison::Comparison,
                 context::{Context, span},
+                findings::Finding,
                 signal::field,
             },
             rules::proxmox::{backup, down, host, storage, task},
@@ -62,7 +63,8 @@ fn has_fault(cx: &mut Context<'_>, guest: &Guest, state: &PveState) -> bool {
         expected_state(cx, guest);
     }
     // It is no incident if the guest need not run, but whoever asks wants to know.
-if !is_down && let Some(start) = state.failed_start(guest) {
+    let start = if is_down { None } else { state.failed_start(guest) };
+if let Some(start) = start {
         down::failed_start(cx, guest, start);
     }
     let lacks_room = root_disk(cx, guest) | memory(cx, guest);
@@ -145,7 +147,11 @@ pub(super) fn report(
         ("expected", guest.run_setting()),
     ];
     let facts = [&facts[..], more].concat();
-    cx.confirm(values, cause, &guest.reference(), level, evidence, &facts);
+    let finding = Finding::new(cause, &guest.reference(), level)
+        .evidence(evidence)
+        .facts(&facts)
+        .confirmed_by(values);
+    cx.report(finding);
 }
 
 /// Whether the guest has a lock that no running task can own.
@@ -171,7 +177,11 @@ fn lock(cx: &mut Context<'_>, guest: &Guest, state: &PveState) -> bool {
             let tasks = field(&subject, "tasks", no_owner);
             let values = Comparison::between(tasks, field(&subject, "lock", &**lock));
             // The lock keeps a stopped guest from starting, but does not freeze or crash one.
-            let level = if guest.is_down() && guest.state().is_powered_on() {confidence::STRONG} else {confidence::CERTAIN};
+            let level = if guest.is_down() && guest.state().is_powered_on() {
+                confidence::STRONG
+            } else {
+                confidence::CERTAIN
+            };
             let cause = causes::GUEST_LOCKED;
             report(cx, values, cause, guest, level, Vec::new(), &[]);
             return true;
@@ -219,7 +229,11 @@ fn is_full(
         let used = field(&guest.reference(), what, fill.describe());
         let values = Comparison::exceeds(&used, level, Level::Ok);
         // A volume on ZFS shrinks when its storage fills, which is then the deeper cause.
-        let confidence = if cx.has_cause(causes::PVE_STORAGE_FULL) {confidence::STRONG} else {confidence::CERTAIN};
+        let confidence = if cx.has_cause(causes::PVE_STORAGE_FULL) {
+            confidence::STRONG
+        } else {
+            confidence::CERTAIN
+        };
         let full = fill.percent_full();
         let facts = [("full", full.as_str())];
         report(cx, values, cause, guest, confidence, Vec::new(), &facts);

@@ -6,7 +6,7 @@ use crate::{
         Level,
         diagnosis::{
             confidence,
-            engine::{comparison::Comparison, context::Context, signal::field},
+            engine::{comparison::Comparison, context::Context, findings::Finding, signal::field},
         },
         health::pve_health::{Component, HostFault, components, unread_components},
     },
@@ -23,7 +23,9 @@ pub(super) fn examine(cx: &mut Context<'_>, state: &PveState, node: &PveNode) ->
         check(cx, component);
     }
     for fault in HostFault::HARDWARE {
-        let faulty = all.iter().filter(|component| component.fault == fault && component.is_faulty());
+        let faulty = all
+            .iter()
+            .filter(|component| component.fault == fault && component.is_faulty());
         report(cx, &host, &faulty.collect::<Vec<_>>());
     }
     all.iter().any(Component::is_faulty)
@@ -50,7 +52,7 @@ pub(super) fn faulty_pool_of(
 
 fn check(cx: &mut Context<'_>, component: &Component) {
     let title = component.title();
-let state = component.state.as_str();
+    let state = component.state.as_str();
     let (good, bad) = match component.fault {
         HostFault::ThinPool => ("has space", "is nearly full"),
         HostFault::Disk => ("passes its SMART test", "fails its SMART test"),
@@ -72,8 +74,14 @@ pub(super) fn report(cx: &mut Context<'_>, host: &ObjectRef, faulty: &[&Componen
     let Some(worst) = faulty.iter().max_by_key(|component| component.level) else {
         return;
     };
-    let quote = |component: &Component| field(host, &component.title(), format!("{}: {}", component.name, component.state));
-    let evidence = faulty.iter().map(|component| quote(component)).collect();
+    let quote = |component: &Component| {
+        field(
+            host,
+            &component.title(),
+            format!("{}: {}", component.name, component.state),
+        )
+    };
+    let evidence = faulty.iter().map(|component| quote(component));
     let facts = [
         ("node", &*host.key.name),
         ("component", &worst.name),
@@ -81,5 +89,9 @@ pub(super) fn report(cx: &mut Context<'_>, host: &ObjectRef, faulty: &[&Componen
     ];
     let values = Comparison::exceeds(&quote(worst), worst.level, Some(Level::Ok));
     let cause = worst.fault.cause();
-    cx.confirm(values, cause, host, confidence::CERTAIN, evidence, &facts);
+    let finding = Finding::new(cause, host, confidence::CERTAIN)
+        .evidence(evidence)
+        .facts(&facts)
+        .confirmed_by(values);
+    cx.report(finding);
 }

@@ -4,7 +4,12 @@ use crate::{
     domain::{ObjectRef, PveNode, PveState, PveTask, counted, distinct},
     insight::diagnosis::{
         causes, confidence,
-        engine::{comparison::Comparison, context::Context, findings::Mark, signal::field},
+        engine::{
+            comparison::Comparison,
+            context::Context,
+            findings::{Finding, Mark},
+            signal::field,
+        },
         rules::proxmox::{
             backup,
             error::{self, PveError},
@@ -39,14 +44,18 @@ pub(super) fn examine(cx: &mut Context<'_>, state: &PveState, node: &PveNode) ->
 /// Reports a host that is offline or silent, which is also the cause for its guests and storages.
 pub(super) fn reports_nothing(cx: &mut Context<'_>, state: &PveState, node: &PveNode) -> bool {
     let object = reference(node);
-let name = &node.name;
+    let name = &node.name;
     if node.status == "offline" {
         cx.fail(format!("host {name} is offline"), &*node.status);
         let values = Comparison::differs(field(&object, "status", &*node.status), "online");
         let cause = causes::PVE_NODE_OFFLINE;
-let level = confidence::CERTAIN;
+        let level = confidence::CERTAIN;
         let facts = [("node", &**name)];
-        cx.confirm(values, cause, &object, level, Vec::new(), &facts);
+        cx.report(
+            Finding::new(cause, &object, level)
+                .facts(&facts)
+                .confirmed_by(values),
+        );
         return true;
     }
     let is_silent = state.is_silent(node);
@@ -65,7 +74,7 @@ let level = confidence::CERTAIN;
 /// Reports that pvestatd sends nothing. A host that still responds confirms it.
 fn silent(cx: &mut Context<'_>, state: &PveState, node: &PveNode) {
     let object = reference(node);
-let name = &node.name;
+    let name = &node.name;
     let status = match &*node.status {
         "unknown" => field(&object, "status", "unknown"),
         _ => {
@@ -88,8 +97,12 @@ let name = &node.name;
     let storages: Vec<&str> = distinct(storages.map(|storage| &*storage.name)).collect();
     let facts = [("node", &**name), ("storages", &storages.join(", "))];
     let cause = causes::PVE_SILENT;
-let level = confidence::CERTAIN;
-    cx.confirm(values, cause, &object, level, vec![status], &facts);
+    let level = confidence::CERTAIN;
+    let finding = Finding::new(cause, &object, level)
+        .evidence([status])
+        .facts(&facts)
+        .confirmed_by(values);
+    cx.report(finding);
 }
 
 /// Reports the host's newest unresolved backup job that failed as a whole.
@@ -116,11 +129,19 @@ fn last_backup(cx: &mut Context<'_>, state: &PveState, node: &PveNode) -> bool {
     facts.extend(PveTask::target_without_space(reason).map(|name| ("full_storage", name)));
     let before = cx.findings.mark();
     // A fault of the host itself comes first.
-    let level = if cx.findings.is_empty() {confidence::CERTAIN} else {confidence::CONFIRMED};
+    let level = if cx.findings.is_empty() {
+        confidence::CERTAIN
+    } else {
+        confidence::CONFIRMED
+    };
     let values = Comparison::differs(task::status_evidence(failed), "OK");
     let cause = causes::PVE_BACKUP_FAILED;
-let object = reference(node);
-    cx.confirm(values, cause, &object, level, evidence, &facts);
+    let object = reference(node);
+    let finding = Finding::new(cause, &object, level)
+        .evidence(evidence)
+        .facts(&facts)
+        .confirmed_by(values);
+    cx.report(finding);
     let failure = format!("the last backup of {} failed", node.name);
     error::refine(
         cx,

@@ -6,7 +6,7 @@ use crate::{
         Level,
         diagnosis::{
             causes, confidence,
-            engine::{comparison::Comparison, context::Context, signal::field},
+            engine::{comparison::Comparison, context::Context, findings::Finding, signal::field},
             logs::error_text::has_word,
             rules::{
                 proxmox::{
@@ -138,7 +138,7 @@ fn is_offline(cx: &mut Context<'_>, state: &PveState, storage: &PveStorage) -> b
         return false;
     }
     let object = reference(storage);
-let reason = state.offline_reason(storage);
+    let reason = state.offline_reason(storage);
     let title = format!("storage {} is not active", storage.name);
     cx.fail(title, reason.unwrap_or_default());
     if reason.is_none() {
@@ -161,8 +161,12 @@ let reason = state.offline_reason(storage);
     let before = cx.findings.mark();
     let values = Comparison::differs(field(&object, "active", "0"), "1");
     let cause = causes::PVE_STORAGE_OFFLINE;
-let level = confidence::CERTAIN;
-    cx.confirm(values, cause, &object, level, evidence, &facts);
+    let level = confidence::CERTAIN;
+    let finding = Finding::new(cause, &object, level)
+        .evidence(evidence)
+        .facts(&facts)
+        .confirmed_by(values);
+    cx.report(finding);
     let error = PveError {
         topic: "storage",
         text: reason.unwrap_or_default(),
@@ -182,7 +186,7 @@ fn low_on_space(cx: &mut Context<'_>, storage: &PveStorage) -> Option<(Fill, Lev
     };
     let bounds = &cx.case.profile.thresholds;
     let warning = bounds.storage_warning;
-let critical = bounds.storage_critical;
+    let critical = bounds.storage_critical;
     let level = Level::of(Some(fill.share()), warning, critical);
     cx.expect(
         level == Level::Ok,
@@ -195,7 +199,7 @@ let critical = bounds.storage_critical;
 
 fn report_full(cx: &mut Context<'_>, storage: &PveStorage, fill: Fill, level: Level) {
     let object = reference(storage);
-let percent = format!("{:.0}", fill.share() * 100.0);
+    let percent = format!("{:.0}", fill.share() * 100.0);
     let mut facts = vec![
         ("storage", &*storage.name),
         ("host", &storage.host),
@@ -214,6 +218,10 @@ let percent = format!("{:.0}", fill.share() * 100.0);
     let used = field(&object, "used", fill.describe());
     let values = Comparison::exceeds(&used, level, Level::Ok);
     let cause = causes::PVE_STORAGE_FULL;
-let level = confidence::CONFIRMED;
-    cx.confirm(values, cause, &object, level, Vec::new(), &facts);
+    let level = confidence::CONFIRMED;
+    cx.report(
+        Finding::new(cause, &object, level)
+            .facts(&facts)
+            .confirmed_by(values),
+    );
 }

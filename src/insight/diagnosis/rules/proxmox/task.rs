@@ -5,7 +5,7 @@ use crate::{
     domain::{ObjectRef, PveState, PveTask, task_words},
     insight::diagnosis::{
         Evidence, causes, confidence,
-        engine::{comparison::Comparison, context::Context, signal::field},
+        engine::{comparison::Comparison, context::Context, findings::Finding, signal::field},
     },
 };
 
@@ -59,14 +59,11 @@ pub(super) fn examine(
         ];
         let log = (!task.error.is_empty()).then(|| field(subject, "log", &*task.error));
         let values = Comparison::differs(field(subject, "status", &*task.status), "OK");
-        cx.confirm(
-            values,
-            causes::PVE_TASK_FAILED,
-            subject,
-            confidence::CONFIRMED,
-            Vec::from_iter(log),
-            &facts,
-        );
+        let finding = Finding::new(causes::PVE_TASK_FAILED, subject, confidence::CONFIRMED)
+            .evidence(Vec::from_iter(log))
+            .facts(&facts)
+            .confirmed_by(values);
+        cx.report(finding);
         let error = PveError {
             topic: &task.kind,
             text: task.failure_reason(),

@@ -51,7 +51,11 @@ pub(super) fn resolve(cx: &Context<'_>, failure: &Failure<'_>) -> Option<Lead> {
         Some(Errno::Denied | Errno::NotPermitted)
     );
     let is_unwritable = is_matched || failure.error.errno == Some(Errno::ReadOnly);
-if is_unwritable && mounted.is_none() && let Some(path) = path && let Some(lead) = data_path::beside_pvc(failure, path) {
+    if is_unwritable
+        && mounted.is_none()
+        && let Some(path) = path
+        && let Some(lead) = data_path::beside_pvc(failure, path)
+    {
         return Some(lead);
     }
     let lead = match (failure.error.errno, path.zip(mounted)) {
@@ -116,10 +120,12 @@ fn turned_read_only(mounted: &Mounted<'_>, level: f64) -> Option<Lead> {
 
 /// Returns the volume that an error without a path is about, if the root filesystem is writable.
 fn only_storage<'a>(failure: &Failure<'a>) -> Option<Mounted<'a>> {
-if failure.container.security.read_only_root == Some(true) { return None; }
-let mut storage = mounts::all(failure.pod, failure.container).filter(Mounted::is_storage);
-let only = storage.next()?;
-storage.next().is_none().then_some(only)
+    if failure.container.security.read_only_root == Some(true) {
+        return None;
+    }
+    let mut storage = mounts::all(failure.pod, failure.container).filter(Mounted::is_storage);
+    let only = storage.next()?;
+    storage.next().is_none().then_some(only)
 }
 
 fn full(failure: &Failure<'_>, path: &str, mounted: Option<Mounted<'_>>) -> Option<Lead> {
@@ -146,7 +152,11 @@ fn full(failure: &Failure<'_>, path: &str, mounted: Option<Mounted<'_>>) -> Opti
 fn denied(failure: &Failure<'_>, path: &str, mounted: &Mounted<'_>) -> Lead {
     let lead = if mounted.is_configuration() {
         let is_run = failure.error.has(&["exec"]) || failure.signal.exit == Some(126);
-        let runbook = if is_run {causes::SCRIPT_NOT_EXECUTABLE} else {causes::FILE_MODE_TOO_STRICT};
+        let runbook = if is_run {
+            causes::SCRIPT_NOT_EXECUTABLE
+        } else {
+            causes::FILE_MODE_TOO_STRICT
+        };
         let file = failure.file_at(path).map(mounts::File::describe);
         Lead::new(runbook, confidence::STRONG).with_some("key", file)
     } else {
@@ -159,7 +169,7 @@ fn denied(failure: &Failure<'_>, path: &str, mounted: &Mounted<'_>) -> Lead {
 /// Places a denied write that names no mounted path. The pattern that matched it gives the confidence.
 fn denied_elsewhere(failure: &Failure<'_>, path: Option<&str>, is_refused: bool) -> Lead {
     let error = &failure.error;
-let security = &failure.container.security;
+    let security = &failure.container.security;
     let has_storage = mounts::all(failure.pod, failure.container).any(|at| at.is_storage());
     let is_refused = is_refused || error.has(&["denied", "errno 13"]);
     let lead = if security.read_only_root == Some(true) && !is_refused {

@@ -62,7 +62,11 @@ pub(super) fn rejected(cx: &Context<'_>, failure: &Failure<'_>) -> Option<Lead> 
     let message = line::message(&failure.signal.text);
     let lead = |confidence| Lead::new(causes::APP_CONFIG_ERROR, confidence).with("error", &message);
     if let Some((setting, _)) = line {
-        let confidence = if is_exact {confidence::CONFIRMED} else {confidence::STRONG};
+        let confidence = if is_exact {
+            confidence::CONFIRMED
+        } else {
+            confidence::STRONG
+        };
         return Some(lead(confidence).changing(Some(setting)));
     }
     if let Some(setting) = by_value(failure) {
@@ -107,7 +111,7 @@ pub(super) fn by_name<'s>(error: &ErrorText, settings: &'s Settings<'_>) -> Opti
     let score = |name: &str| {
         let letters = similar::letters(name);
         let mut rest = letters.clone();
-let mut count = 0;
+        let mut count = 0;
         // Of two words with one stem, the longer comes first.
         for word in words.iter().rev().filter(|word| letters.contains(*word)) {
             count += usize::from(rest.contains(word));
@@ -146,7 +150,7 @@ fn line_of<'f>(failure: &'f Failure<'f>, file: &'f File<'f>) -> Option<(&'f Sett
 /// Returns the variable that an error names, or the setting whose value or flag it repeats.
 fn by_value<'f>(failure: &'f Failure<'_>) -> Option<&'f Setting> {
     let error = &failure.error;
-let settings = failure.settings;
+    let settings = failure.settings;
     let quoted = error.quoted();
     let by_value = |word: &str| {
         let mut variables = settings
@@ -172,10 +176,10 @@ let settings = failure.settings;
             let flag = format!("--{word}");
             !setting.is_code && (has_word(setting.text(), word) || has_word(setting.text(), &flag))
         };
-        if word.len() < MIN_WORD { return None; }
-settings
-            .iter()
-            .find(is_given)
+        if word.len() < MIN_WORD {
+            return None;
+        }
+        settings.iter().find(is_given)
     };
     error
         .variables()
@@ -214,7 +218,7 @@ fn only_file<'f>(failure: &'f Failure<'f>) -> Option<&'f File<'f>> {
         lines.next().is_some_and(|(_, setting)| !setting.is_code)
     };
     let mut files = failure.settings.files.iter().filter(is_configuration);
-let only = files.next()?;
-let is_only = files.next().is_none();
-(is_only && has_place && failure.error.paths().is_empty()).then_some(only)
+    let only = files.next()?;
+    let is_only = files.next().is_none();
+    (is_only && has_place && failure.error.paths().is_empty()).then_some(only)
 }

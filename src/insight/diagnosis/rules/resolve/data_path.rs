@@ -53,7 +53,8 @@ fn intended_mount_path<'p>(path: &'p str, mount: &str) -> Option<&'p str> {
     }
     // Elsewhere, a mount at the parent could hide the program itself.
     let is_state = parent.starts_with("/var/lib/");
-    let mut above = std::iter::successors(Some(path), |path| path.rsplit_once('/').map(|(dir, _)| dir));
+    let mut above =
+        std::iter::successors(Some(path), |path| path.rsplit_once('/').map(|(dir, _)| dir));
     above.find(|above| mounts::file_name(above) == name || is_state && *above == parent)
 }
 

@@ -63,7 +63,8 @@ impl<'a> Failure<'a> {
 
     /// Returns the setting that names a path, or the longest directory above it.
     pub(super) fn setting_with(&self, path: &str) -> Option<&Setting> {
-        let prefixes = || std::iter::successors(Some(path), |path| path.rsplit_once('/').map(|(dir, _)| dir));
+        let prefixes =
+            || std::iter::successors(Some(path), |path| path.rsplit_once('/').map(|(dir, _)| dir));
         let whole = prefixes().find_map(|prefix| {
             let below = format!("{prefix}/");
             let ends_there =
@@ -83,7 +84,7 @@ impl<'a> Failure<'a> {
     /// Quotes the user, the groups and the capabilities of the container.
     pub(super) fn identity(&self) -> Option<Evidence> {
         let own = &self.container.security;
-let of_pod = &self.pod.spec.security;
+        let of_pod = &self.pod.spec.security;
         let ids = [
             ("runAsUser", self.uid()),
             ("runAsGroup", own.run_as_group.or(of_pod.run_as_group)),

@@ -65,8 +65,10 @@ pub(super) fn killed_child(_: &Context<'_>, failure: &Failure<'_>) -> Option<Lea
         "status 137",
     ];
     let is_killed = failure.error.has(&phrases) || failure.error.words().last() == Some("Killed");
-if !is_killed { return None; }
-let limit = failure.container.limits.get("memory")?.in_manifest();
+    if !is_killed {
+        return None;
+    }
+    let limit = failure.container.limits.get("memory")?.in_manifest();
     let evidence = quote_limit(failure.pod, failure.container, &limit);
     let lead = Lead::new(causes::CHILD_OOM_KILLED, confidence::STRONG);
     Some(lead.quoting([evidence]).with("limit", limit))

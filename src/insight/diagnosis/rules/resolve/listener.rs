@@ -34,7 +34,11 @@ pub(crate) fn loopback_only(
     if !is_shown || pod.spec.host_network {
         return false;
     }
-    let confidence = if was_refused {confidence::CERTAIN} else {confidence::STRONG};
+    let confidence = if was_refused {
+        confidence::CERTAIN
+    } else {
+        confidence::STRONG
+    };
     let logged = local
         .iter()
         .filter(|listener| listener.setting.is_none())
@@ -44,7 +48,7 @@ pub(crate) fn loopback_only(
         .changing(setting)
         .correcting(local.iter().find_map(|listener| {
             let setting = listener.setting.as_ref()?;
-let host = listener.loopback.as_ref()?;
+            let host = listener.loopback.as_ref()?;
             setting.corrected(
                 host,
                 if host.contains(':') {
@@ -103,9 +107,16 @@ fn taken(cx: &Context<'_>, failure: &Failure<'_>, port: Option<i32>) -> Option<L
     let mut others = others.filter(|other| other.name != failure.container.name);
     let own = served(failure.container);
     others.find_map(|other| {
-let wanted = if port.is_some() { port.as_slice() } else { own.as_slice() };
-let theirs = served(other);
-let shared = wanted.iter().copied().find(|port| theirs.contains(port) || ports::is_configured(other, *port));
+        let wanted = if port.is_some() {
+            port.as_slice()
+        } else {
+            own.as_slice()
+        };
+        let theirs = served(other);
+        let shared = wanted
+            .iter()
+            .copied()
+            .find(|port| theirs.contains(port) || ports::is_configured(other, *port));
         let shared = shared.or_else(|| {
             let mut theirs = theirs.iter().copied();
             theirs.find(|port| ports::is_configured(failure.container, *port))

@@ -20,7 +20,7 @@ pub(crate) fn add(cx: &Context<'_>, finding: &mut Finding) {
     if finding.symptom || is_placed {
         return;
     }
-let Some((line, key)) = found else {
+    let Some((line, key)) = found else {
         return;
     };
     let pod = cx.inventory().pods.find(&key.namespace, &key.pod);
@@ -51,7 +51,11 @@ let Some((line, key)) = found else {
 
 /// Names a setting, with its text unless it is a variable or code, and quotes it.
 fn quote(setting: &Setting) -> (String, Evidence) {
-    let place = if setting.variable().is_some() || setting.is_code {setting.describe()} else {format!("{} ({})", setting.describe(), setting.text())};
+    let place = if setting.variable().is_some() || setting.is_code {
+        setting.describe()
+    } else {
+        format!("{} ({})", setting.describe(), setting.text())
+    };
     (place, setting.evidence())
 }
 
@@ -70,9 +74,10 @@ fn server_setting(cx: &Context<'_>, failure: &Failure<'_>) -> Option<(String, Ev
 /// Lists the files of a mounted ConfigMap or Secret whose directory an error names.
 fn mounted_directory(cx: &Context<'_>, failure: &Failure<'_>) -> Option<(String, Evidence)> {
     let path = *failure.error.operands().first()?;
-    let mounted = failure
-        .mount_at(path)?;
-if failure.file_at(path).is_some() { return None; }
+    let mounted = failure.mount_at(path)?;
+    if failure.file_at(path).is_some() {
+        return None;
+    }
     let files = missing_file::names(&mounted.files(cx)?);
     let place = format!(
         "{} at {}, which has {files}",

@@ -25,7 +25,7 @@ pub(super) fn sub_path(cx: &Context<'_>, failure: &Failure<'_>) -> Option<Lead> 
     let mut with_sub_path = mounts.filter(|mounted| !mounted.mount.sub_path.is_empty());
     with_sub_path.find_map(|mounted| {
         let path = &mounted.mount.path;
-let sub_path = &mounted.mount.sub_path;
+        let sub_path = &mounted.mount.sub_path;
         let is_named = has_word(&failure.error.text, path);
         let is_directory = failure.error.errno == Some(Errno::WrongFileType);
         if !mounted.files(cx)?.is_empty() || !is_named && !is_directory {
@@ -72,7 +72,11 @@ pub(super) fn resolve(cx: &Context<'_>, failure: &Failure<'_>) -> Option<Lead> {
 
 pub(super) fn names(files: &[File<'_>]) -> String {
     let paths: Vec<&str> = files.iter().map(|file| file_name(&file.path)).collect();
-    if paths.is_empty() {"no files".into()} else {join_truncated(&paths, MAX_NAMES)}
+    if paths.is_empty() {
+        "no files".into()
+    } else {
+        join_truncated(&paths, MAX_NAMES)
+    }
 }
 
 /// Returns the file whose name is a near miss: a typo, or another extension.
@@ -166,7 +170,7 @@ fn lacks_file(failure: &Failure<'_>, mounted: &Mounted<'_>, path: &str) -> Optio
 /// Finds a volume that would provide a file, but that this container does not mount.
 fn not_mounted(cx: &Context<'_>, failure: &Failure<'_>, path: &str) -> Option<Lead> {
     let pod = failure.pod;
-let own = &failure.container.mounts;
+    let own = &failure.container.mounts;
     let volumes = pod.spec.volumes.iter();
     let mut unused = volumes.filter(|volume| own.iter().all(|mount| mount.volume != volume.name));
     let volume = unused.find(|volume| {

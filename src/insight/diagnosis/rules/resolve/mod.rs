@@ -115,13 +115,15 @@ pub(crate) fn exit(
     let Some(container) = pod.spec.container(container) else {
         return false;
     };
-let mut usage = program::usage(cx, pod, container);
-if log_explains && !cx.has_cause(causes::APP_CONFIG_ERROR) { usage = None; }
-let found = usage.or_else(|| {
-            let lead = (code == 0).then(|| program::daemonizes(cx, pod, container))??;
-            let path = format!("status.containerStatuses[{}]", container.name);
-            Some(lead.quoting([field(&pod.reference(), &path, "exit code 0")]))
-        });
+    let mut usage = program::usage(cx, pod, container);
+    if log_explains && !cx.has_cause(causes::APP_CONFIG_ERROR) {
+        usage = None;
+    }
+    let found = usage.or_else(|| {
+        let lead = (code == 0).then(|| program::daemonizes(cx, pod, container))??;
+        let path = format!("status.containerStatuses[{}]", container.name);
+        Some(lead.quoting([field(&pod.reference(), &path, "exit code 0")]))
+    });
     found.is_some_and(|lead| conclude(cx, pod, container, lead, None))
 }
 
@@ -167,9 +169,14 @@ fn conclude(
     }));
     finding.quote(lead.evidence);
     let mut pairs = finding.evidence.windows(2);
-    let values = if lead.confidence >= confidence::CONFIRMED { pairs
-        .find_map(|pair| Comparison::between(pair[0].clone(), pair[1].clone())) } else { None };
-    if values.is_some() && let Some(error) = error {
+    let values = if lead.confidence >= confidence::CONFIRMED {
+        pairs.find_map(|pair| Comparison::between(pair[0].clone(), pair[1].clone()))
+    } else {
+        None
+    };
+    if values.is_some()
+        && let Some(error) = error
+    {
         let is_rival =
             |found: &Finding| (found.object == own || !found.confirmed) && quotes(found, error);
         cx.findings

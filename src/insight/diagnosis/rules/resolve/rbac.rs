@@ -97,8 +97,10 @@ fn accounts(binding: &Custom) -> impl Iterator<Item = (&str, &str)> {
     binding.list("subjects").iter().filter_map(|subject| {
         let namespace = subject["namespace"].as_str();
         let namespace = namespace.unwrap_or(binding.meta.namespace());
-if subject["kind"] != "ServiceAccount" { return None; }
-Some((namespace, subject["name"].as_str()?))
+        if subject["kind"] != "ServiceAccount" {
+            return None;
+        }
+        Some((namespace, subject["name"].as_str()?))
     })
 }
 

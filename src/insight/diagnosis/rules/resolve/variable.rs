@@ -137,7 +137,11 @@ fn not_set(cx: &Context<'_>, failure: &Failure<'_>, name: &str) -> Option<Lead> 
     let checked = format!("{} does not set {name}", failure.container.name);
     if let Some(near) = near_miss(failure, name) {
         let is_typo = similar::is_typo(name, near.variable()?);
-        let confidence = if is_typo && failure.settings.unread.is_empty() {confidence::CERTAIN} else {confidence::STRONG};
+        let confidence = if is_typo && failure.settings.unread.is_empty() {
+            confidence::CERTAIN
+        } else {
+            confidence::STRONG
+        };
         let lead =
             Lead::new(causes::VARIABLE_MISSPELT, confidence).with_some("near", near.variable());
         return Some(lead.changing(Some(near)).checked(checked));
@@ -178,7 +182,7 @@ fn resembles(a: &str, b: &str) -> bool {
         words.map(str::to_ascii_lowercase).collect()
     };
     let mut short = words(a);
-let mut long = words(b);
+    let mut long = words(b);
     if short.len() > long.len() {
         std::mem::swap(&mut short, &mut long);
     }

@@ -7,7 +7,7 @@ use crate::{
     domain::{CompactSort, Node, Pod, PodTerm, join_truncated},
     insight::diagnosis::{
         Evidence, causes, confidence,
-        engine::{comparison::Comparison, context::Context, signal::field},
+        engine::{comparison::Comparison, context::Context, findings::Finding, signal::field},
         lookup::stopping,
         rules,
     },
@@ -85,19 +85,20 @@ fn terminating(
         ("rule", rule),
     ];
     if stopping::is_on_time(cx, leaving) {
-        return cx.note(causes::WAITING_FOR_STOPPING_POD, &object, evidence, &facts);
+        return cx.report(
+            Finding::note(causes::WAITING_FOR_STOPPING_POD, &object)
+                .evidence(evidence)
+                .facts(&facts),
+        );
     }
     let cause = causes::BLOCKED_BY_TERMINATING_POD;
-let before = cx.findings.mark();
+    let before = cx.findings.mark();
     rules::resource(cx, &object);
-    cx.confirm(
-        values,
-        cause,
-        &object,
-        confidence::CERTAIN,
-        evidence,
-        &facts,
-    );
+    let finding = Finding::new(cause, &object, confidence::CERTAIN)
+        .evidence(evidence)
+        .facts(&facts)
+        .confirmed_by(values);
+    cx.report(finding);
     cx.demote_if_deeper(cause, before);
 }
 

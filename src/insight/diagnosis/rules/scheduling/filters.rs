@@ -26,8 +26,15 @@ fn is_cordoned(pod: &Pod, node: &Node) -> bool {
 
 /// The first taint of a node that the pod does not tolerate.
 fn taint<'a>(pod: &Pod, node: &'a Node) -> Option<&'a Taint> {
-let first = node.taints.iter().find(|taint| !pod.spec.tolerates(taint))?;
-if is_cordoned(pod, node) { None } else { Some(first) }
+    let first = node
+        .taints
+        .iter()
+        .find(|taint| !pod.spec.tolerates(taint))?;
+    if is_cordoned(pod, node) {
+        None
+    } else {
+        Some(first)
+    }
 }
 
 /// Nodes that pass the cordon, taint and selector filters.

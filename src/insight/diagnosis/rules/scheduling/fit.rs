@@ -140,7 +140,11 @@ fn resource_facts(
             ("largest", format_amount(largest))
         });
     }
-    let launcher = if resource == "memory" { memory::of_launcher(inventory, pod) } else { None };
+    let launcher = if resource == "memory" {
+        memory::of_launcher(inventory, pod)
+    } else {
+        None
+    };
     let overhead = launcher.as_ref().map_or(Quantity::ZERO, |own| own.overhead);
     if let Some(launcher) = launcher {
         facts.push(("sized_by", launcher.setting));
@@ -265,7 +269,9 @@ pub(crate) fn unavailable_volume_node<'a>(cx: &Context<'a>, pod: &Pod) -> Option
             .iter()
             .filter(|node| terms.iter().any(|term| term.accepts(node)));
         let node = allowed.next()?;
-if allowed.next().is_some() { return None; }
+        if allowed.next().is_some() {
+            return None;
+        }
         (node.unschedulable || !node.conditions.as_slice().holds("Ready")).then_some(&**node)
     })
 }

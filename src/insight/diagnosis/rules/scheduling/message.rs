@@ -58,7 +58,7 @@ pub fn unplaced(message: &str) -> String {
 fn split_clauses(text: &str) -> Vec<&str> {
     let mut out = Vec::new();
     let mut depth = 0_i32;
-let mut start = 0;
+    let mut start = 0;
     for (at, byte) in text.bytes().enumerate() {
         match byte {
             b'{' | b'[' | b'(' => depth += 1,

@@ -23,7 +23,7 @@ use crate::{
         engine::{
             comparison::Comparison,
             context::Context,
-            findings::Remark,
+            findings::{Finding, Remark},
             signal::{Signal, field},
         },
         lookup::{
@@ -120,8 +120,12 @@ fn gated(cx: &mut Context<'_>, pod: &Pod, object: &ObjectRef) {
     let values = Comparison::exceeds(&evidence[0], pod.spec.gates.len(), 0);
     evidence.extend(scheduler_message(cx, pod).map(|signal| signal.evidence()));
     let cause = causes::SCHEDULING_GATED;
-let facts = [("gate", &*gates)];
-    cx.confirm(values, cause, object, confidence::CERTAIN, evidence, &facts);
+    let facts = [("gate", &*gates)];
+    let finding = Finding::new(cause, object, confidence::CERTAIN)
+        .evidence(evidence)
+        .facts(&facts)
+        .confirmed_by(values);
+    cx.report(finding);
 }
 
 /// There is no condition and no event, so no scheduler has processed the pod.
@@ -146,15 +150,23 @@ fn no_scheduler(cx: &mut Context<'_>, pod: &Pod, object: &ObjectRef) {
     let custom = name != "default-scheduler";
     if custom || !runs {
         let named = field(object, "spec.schedulerName", name);
-        let values = if runs { None } else { Comparison::differs(named.clone(), "default-scheduler") };
+        let values = if runs {
+            None
+        } else {
+            Comparison::differs(named.clone(), "default-scheduler")
+        };
         let level = if custom {
             confidence::CONFIRMED
         } else {
             confidence::POSSIBLE
         };
         let cause = causes::SCHEDULER_NOT_FOUND;
-let facts = [("scheduler", name)];
-        cx.confirm(values, cause, object, level, vec![named], &facts);
+        let facts = [("scheduler", name)];
+        let finding = Finding::new(cause, object, level)
+            .evidence([named])
+            .facts(&facts)
+            .confirmed_by(values);
+        cx.report(finding);
         let before = cx.findings.mark();
         component::failing_pods_of(cx, &[if custom { name } else { "kube-scheduler" }]);
         cx.demote_if_deeper(cause, before);
@@ -225,7 +237,11 @@ fn read_message(cx: &mut Context<'_>, pod: &Pod, signal: &Signal) {
         let values = evidence
             .get(1)
             .and_then(|value| Comparison::against(evidence.first(), value));
-        cx.confirm(values, cause, &object, confidence, evidence, &all_facts);
+        let finding = Finding::new(cause, &object, confidence)
+            .evidence(evidence)
+            .facts(&all_facts)
+            .confirmed_by(values);
+        cx.report(finding);
         cx.demote_if_deeper(cause, before);
     }
 }
@@ -244,19 +260,22 @@ fn still_true(cx: &mut Context<'_>, pod: &Pod, signal: &Signal, all: Vec<Clause>
         "the scheduler's message is out of date",
     );
     let condition = pod.conditions.as_slice().condition("PodScheduled");
-    let (_, mut latest) = condition.map(|condition| clauses(&condition.message)).unwrap_or_default();
+    let (_, mut latest) = condition
+        .map(|condition| clauses(&condition.message))
+        .unwrap_or_default();
     latest = filters::with_taints(inventory, pod, latest);
     latest.retain(|clause| !outlook::is_outdated(inventory, pod, clause));
     let mut sources = [outlook::current_clauses(inventory, pod), latest, valid].into_iter();
     let current = sources.find(|clauses| !clauses.is_empty());
     if current.is_none() {
-        cx.report(
+        let finding = Finding::new(
             causes::SCHEDULER_MESSAGE_OUTDATED,
             &pod.reference(),
             confidence::WEAK,
-            vec![quoted(signal, first)],
-            &[("why", &first.reason)],
-        );
+        )
+        .evidence([quoted(signal, first)])
+        .fact("why", &first.reason);
+        cx.report(finding);
     }
     current.unwrap_or_default()
 }

@@ -43,7 +43,10 @@ pub(crate) fn current_clauses(inventory: &Inventory, pod: &Pod) -> Vec<Clause> {
     let reasons: Option<Vec<String>> = nodes
         .map(|node| filters::refusal(inventory, pod, node))
         .collect();
-let mut reasons = match reasons { Some(reasons) if knows_nodes(inventory) => reasons, _ => Vec::new(), };
+    let mut reasons = match reasons {
+        Some(reasons) if knows_nodes(inventory) => reasons,
+        _ => Vec::new(),
+    };
     reasons.compact_sort();
     let clause = |same: &[String]| {
         Some(Clause {

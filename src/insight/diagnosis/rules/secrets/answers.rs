@@ -62,7 +62,11 @@ pub(super) fn explain(
     let is_unreachable = provider::is_unreachable(failure);
     let is_refused = failure.says(&REFUSED);
     // A provider may refuse the address or the credential of one store, and serve the others.
-    let peers = if is_unreachable || is_refused {writers_of_store(cx, store)} else {writers_of_provider(cx, store)};
+    let peers = if is_unreachable || is_refused {
+        writers_of_store(cx, store)
+    } else {
+        writers_of_provider(cx, store)
+    };
     if failure.says(&ABOUT_ITEM) && !is_unreachable && !is_refused {
         return match victims(cx, &peers, failure) {
             Some(victims) if victims.worked_before > 1 => {
@@ -266,6 +270,9 @@ impl Report<'_> {
             0 | 1 => confidence::SUPPORTED,
             _ => confidence::CONFIRMED,
         };
-        cx.report(cause, object, level, self.evidence, &facts);
+        let finding = Finding::new(cause, object, level)
+            .evidence(self.evidence)
+            .facts(&facts);
+        cx.report(finding);
     }
 }

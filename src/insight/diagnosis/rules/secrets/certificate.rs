@@ -101,11 +101,8 @@ pub(super) fn report_lapse(cx: &mut Context<'_>, object: &Custom, since: Mark) {
         "notAfter" => causes::CERTIFICATE_EXPIRED,
         _ => causes::CERTIFICATE_NOT_RENEWED,
     };
-    cx.report(
-        cause,
-        &reference,
-        confidence::STRONG,
-        vec![evidence],
-        &[("words", &words)],
-    );
+    let finding = Finding::new(cause, &reference, confidence::STRONG)
+        .evidence([evidence])
+        .fact("words", &words);
+    cx.report(finding);
 }

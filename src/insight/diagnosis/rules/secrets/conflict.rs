@@ -8,7 +8,7 @@ use crate::{
     insight::{
         diagnosis::{
             causes, confidence,
-            engine::{comparison::Comparison, context::Context, signal::field},
+            engine::{comparison::Comparison, context::Context, findings::Finding, signal::field},
         },
         graph::secrets::{Writer, Writing},
     },
@@ -67,7 +67,11 @@ fn between_writers(cx: &Context<'_>, object: &Custom) -> Option<Conflict> {
             writer.reference(),
         )
     });
-    let how = if pair.iter().any(|writer| merged_into(writer).is_some()) {"one as its Owner and one by Merge"} else {"each as its owner"};
+    let how = if pair.iter().any(|writer| merged_into(writer).is_some()) {
+        "one as its Owner and one by Merge"
+    } else {
+        "each as its owner"
+    };
     Some(Conflict {
         writers: pair.map(Custom::reference),
         secret: secret.key.name.to_string(),
@@ -137,17 +141,16 @@ fn report(cx: &mut Context<'_>, conflict: &Conflict) -> bool {
     let cause = causes::SECRET_HAS_TWO_WRITERS;
     if conflict.is_reported {
         let values = Comparison::between(claim(first), claim(second));
-        cx.confirm(
-            values,
-            cause,
-            first,
-            confidence::CERTAIN,
-            Vec::new(),
-            &facts,
-        );
+        let finding = Finding::new(cause, first, confidence::CERTAIN)
+            .facts(&facts)
+            .confirmed_by(values);
+        cx.report(finding);
     } else {
         let evidence = vec![claim(first), claim(second)];
-        cx.report(cause, first, confidence::LIKELY, evidence, &facts);
+        let finding = Finding::new(cause, first, confidence::LIKELY)
+            .evidence(evidence)
+            .facts(&facts);
+        cx.report(finding);
     }
     conflict.is_reported
 }

@@ -9,7 +9,7 @@ use crate::{
     insight::{
         diagnosis::{
             Evidence, causes, confidence,
-            engine::{comparison::Comparison, context::Context, signal::field},
+            engine::{comparison::Comparison, context::Context, findings::Finding, signal::field},
             lookup::{controller_logs, success, workloads},
             rules::{self, workload},
         },
@@ -173,23 +173,16 @@ pub(super) fn is_down(cx: &mut Context<'_>, operator: Operator) -> bool {
     if deployment.desired == 0 {
         let values = Comparison::differs(replicas, "1");
         let cause = causes::SECRET_CONTROLLER_STOPPED;
-        cx.confirm(
-            values,
-            cause,
-            &reference,
-            confidence::CERTAIN,
-            Vec::new(),
-            &facts,
-        );
+        let finding = Finding::new(cause, &reference, confidence::CERTAIN)
+            .facts(&facts)
+            .confirmed_by(values);
+        cx.report(finding);
     } else {
         let cause = causes::SECRET_CONTROLLER_NOT_READY;
-        cx.report(
-            cause,
-            &reference,
-            confidence::STRONG,
-            vec![replicas],
-            &facts,
-        );
+        let finding = Finding::new(cause, &reference, confidence::STRONG)
+            .evidence([replicas])
+            .facts(&facts);
+        cx.report(finding);
     }
     true
 }
@@ -214,20 +207,23 @@ pub(super) fn explain(cx: &mut Context<'_>, object: &Custom, neglect: Evidence) 
     let facts = [("operator", operator.name())];
     if pods.is_empty() {
         let cause = causes::SECRET_CONTROLLER_NOT_FOUND;
-        cx.report(cause, &reference, confidence::LIKELY, vec![neglect], &facts);
+        let finding = Finding::new(cause, &reference, confidence::LIKELY)
+            .evidence([neglect])
+            .facts(&facts);
+        cx.report(finding);
     } else if let Some(class) = store_class(cx, object) {
         let cause = causes::SECRET_STORE_OF_OTHER_CONTROLLER;
         let evidence = vec![class.clone(), neglect];
-        cx.report(
-            cause,
-            &class.object,
-            confidence::STRONG,
-            evidence,
-            &[("class", &class.quote)],
-        );
+        let finding = Finding::new(cause, &class.object, confidence::STRONG)
+            .evidence(evidence)
+            .fact("class", &class.quote);
+        cx.report(finding);
     } else {
         let cause = causes::SECRET_WRITER_IGNORED;
-        cx.report(cause, &reference, confidence::LIKELY, vec![neglect], &facts);
+        let finding = Finding::new(cause, &reference, confidence::LIKELY)
+            .evidence([neglect])
+            .facts(&facts);
+        cx.report(finding);
     }
 }
 

@@ -94,13 +94,10 @@ pub(super) fn is_missing(
         facts.extend(near.as_deref().map(|near| ("near", near)));
         let evidence = vec![failure.signal.evidence()];
         let cause = causes::SECRET_CREDENTIAL_MISSING;
-        cx.report(
-            cause,
-            &Kind::Secret.at(&secret),
-            confidence::CERTAIN,
-            evidence,
-            &facts,
-        );
+        let finding = Finding::new(cause, &Kind::Secret.at(&secret), confidence::CERTAIN)
+            .evidence(evidence)
+            .facts(&facts);
+        cx.report(finding);
     }
     cx.support_since(before, reference_to(source, credential));
     true
@@ -132,14 +129,10 @@ fn lacks_key(cx: &mut Context<'_>, source: &Custom, credential: &Credential, fai
     );
     let values = Comparison::between(failure.signal.evidence(), wanted);
     let cause = causes::SECRET_CREDENTIAL_KEY_MISSING;
-    cx.confirm(
-        values,
-        cause,
-        &source.reference(),
-        confidence::CERTAIN,
-        Vec::new(),
-        &facts,
-    );
+    let finding = Finding::new(cause, &source.reference(), confidence::CERTAIN)
+        .facts(&facts)
+        .confirmed_by(values);
+    cx.report(finding);
 }
 
 /// Moves the rejections after a mark to the object that writes the credential. An issuer may have one
@@ -187,5 +180,11 @@ pub(super) fn take_over_rejections(
     let holder = format!("{} {}", place.kind, place.key);
     cx.findings
         .remark(since, is_rejection, Remark::Fact("holder", holder));
-    relocate(cx, since, |found| if is_rejection(found) {Some(place.clone())} else {None});
+    relocate(cx, since, |found| {
+        if is_rejection(found) {
+            Some(place.clone())
+        } else {
+            None
+        }
+    });
 }

@@ -9,7 +9,7 @@ use crate::{
         addresses::urls::covers,
         diagnosis::{
             Evidence, causes, confidence,
-            engine::{context::Context, signal::field},
+            engine::{context::Context, findings::Finding, signal::field},
         },
         graph::secrets::{AnnotatedRequest, Operator, Writer},
     },
@@ -36,7 +36,11 @@ pub(crate) fn examine(cx: &mut Context<'_>, ingress: &Arc<Ingress>) -> bool {
     for (hosts, name) in ingress.tls.iter().filter(|(_, name)| !name.is_empty()) {
         let secret = Key::new(ingress.meta.namespace(), name);
         let writers = cx.graph().writers_of(&secret);
-        is_broken |= if writers.is_empty() {without_writer(cx, ingress, hosts, &secret)} else {users::follow_broken(cx, &writers, &reference_to(ingress, &secret))};
+        is_broken |= if writers.is_empty() {
+            without_writer(cx, ingress, hosts, &secret)
+        } else {
+            users::follow_broken(cx, &writers, &reference_to(ingress, &secret))
+        };
     }
     is_broken
 }
@@ -116,12 +120,13 @@ fn is_written_elsewhere(
         ("host", &**host),
     ];
     let cause = causes::CERTIFICATE_WRITTEN_UNDER_OTHER_NAME;
-    cx.report(
+    let finding = Finding::new(
         cause,
         &Kind::Ingress.at(&ingress.meta.key),
         confidence::SUPPORTED,
-        evidence,
-        &facts,
-    );
+    )
+    .evidence(evidence)
+    .facts(&facts);
+    cx.report(finding);
     true
 }

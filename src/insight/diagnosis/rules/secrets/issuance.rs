@@ -68,7 +68,11 @@ fn examine_alone(cx: &mut Context<'_>, part: &Custom) -> Option<bool> {
     for challenge in parts(cx, part) {
         read(cx, &challenge);
     }
-    if cx.findings.has_since(before) {Some(true)} else {None}
+    if cx.findings.has_since(before) {
+        Some(true)
+    } else {
+        None
+    }
 }
 
 /// Whether a part of the current issuance reports an error.
@@ -226,13 +230,14 @@ fn passed_challenge(cx: &mut Context<'_>, object: &Custom) {
             event.reason == "CleanUpError"
         });
         let reference = object.reference();
-        cx.report(
+        let finding = Finding::new(
             causes::RESOURCE_HEALTH_DEGRADED,
             &reference,
             confidence::SUPPORTED,
-            vec![field(&reference, "status.reason", reason)],
-            &[("message", reason)],
-        );
+        )
+        .evidence([field(&reference, "status.reason", reason)])
+        .fact("message", reason);
+        cx.report(finding);
     }
 }
 
@@ -252,7 +257,7 @@ fn challenge(cx: &mut Context<'_>, object: &Custom) {
             field(&reference, "status.reason", reason),
             field(&reference, "spec.type", solver),
         );
-        cx.confirm(values, cause, &reference, confidence, Vec::new(), &[]);
+        cx.report(Finding::new(cause, &reference, confidence).confirmed_by(values));
     }
 }
 

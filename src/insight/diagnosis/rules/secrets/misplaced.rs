@@ -7,7 +7,7 @@ use crate::{
     insight::{
         diagnosis::{
             causes, confidence,
-            engine::{context::Context, signal::field},
+            engine::{context::Context, findings::Finding, signal::field},
             lookup::similar,
         },
         graph::secrets::Writer,
@@ -97,13 +97,10 @@ fn report(
         demand.failure.signal.evidence(),
         field(&writer.object, path, actual),
     ];
-    cx.report(
-        cause,
-        &writer.object,
-        confidence::CONFIRMED,
-        evidence,
-        &facts,
-    );
+    let finding = Finding::new(cause, &writer.object, confidence::CONFIRMED)
+        .evidence(evidence)
+        .facts(&facts);
+    cx.report(finding);
 }
 
 /// Returns the name of a Secret that is written beside a missing one, and is spelt almost the same.

@@ -8,7 +8,7 @@ use crate::{
     insight::{
         diagnosis::{
             causes, confidence,
-            engine::{comparison::Comparison, context::Context, signal::field},
+            engine::{comparison::Comparison, context::Context, findings::Finding, signal::field},
             lookup::{conditions, success},
         },
         graph::secrets::Writer,
@@ -71,14 +71,11 @@ pub(super) fn explain_key(
         ];
         let values = Comparison::between(policy.clone(), outdated);
         let cause = causes::EXTERNAL_SECRET_NOT_REFRESHED;
-        cx.confirm(
-            values,
-            cause,
-            &writer.object,
-            confidence::CERTAIN,
-            vec![error],
-            &facts,
-        );
+        let finding = Finding::new(cause, &writer.object, confidence::CERTAIN)
+            .evidence([error])
+            .facts(&facts)
+            .confirmed_by(values);
+        cx.report(finding);
         return true;
     }
     if writes_key == Some(true)
@@ -113,14 +110,14 @@ fn despite_writer(cx: &mut Context<'_>, demand: &Demand<'_>, object: &Custom) ->
     let status = conditions::signal(&writer.object, outcome).evidence();
     if outcome.reason == "SecretDeleted" || outcome.message.contains("DeletionPolicy=") {
         let values = Comparison::between(status, error);
-        cx.confirm(
-            values,
+        let finding = Finding::new(
             causes::EXTERNAL_SECRET_EMPTY,
             &writer.object,
             confidence::CERTAIN,
-            Vec::new(),
-            &facts,
-        );
+        )
+        .facts(&facts)
+        .confirmed_by(values);
+        cx.report(finding);
         return true;
     }
     let state = cx.inventory().exists(&Kind::Secret.at(demand.secret));
@@ -140,13 +137,14 @@ fn despite_writer(cx: &mut Context<'_>, demand: &Demand<'_>, object: &Custom) ->
         cx.support_since(before, error);
         return true;
     }
-    cx.report(
+    let finding = Finding::new(
         causes::SECRET_NOT_REWRITTEN,
         &writer.object,
         confidence::STRONG,
-        vec![error, status],
-        &facts,
-    );
+    )
+    .evidence([error, status])
+    .facts(&facts);
+    cx.report(finding);
     true
 }
 
@@ -168,11 +166,8 @@ fn report_awaited(cx: &mut Context<'_>, demand: &Demand<'_>, writer: &Custom) {
             format!("writes Secret {}", demand.secret.name),
         )),
     }
-    cx.report(
-        causes::SECRET_AWAITED,
-        demand.waiting,
-        confidence::STRONG,
-        evidence,
-        &facts,
-    );
+    let finding = Finding::new(causes::SECRET_AWAITED, demand.waiting, confidence::STRONG)
+        .evidence(evidence)
+        .facts(&facts);
+    cx.report(finding);
 }

@@ -106,13 +106,10 @@ fn report_retry(
         field(repaired, "status", format!("ready since {since}")),
     ];
     let facts = [("repaired", &*label(repaired))];
-    cx.report(
-        causes::SECRET_AWAITS_RETRY,
-        waiting,
-        confidence::STRONG,
-        evidence,
-        &facts,
-    );
+    let finding = Finding::new(causes::SECRET_AWAITS_RETRY, waiting, confidence::STRONG)
+        .evidence(evidence)
+        .facts(&facts);
+    cx.report(finding);
 }
 
 /// Moves the findings after a mark to the object that `place` returns for them. Their titles keep the

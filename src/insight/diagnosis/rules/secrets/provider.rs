@@ -81,14 +81,11 @@ pub(super) fn report_unreachable(cx: &mut Context<'_>, store: &Custom, failure: 
     } else {
         confidence::STRONG
     };
-    cx.confirm(
-        values,
-        causes::SECRET_STORE_UNREACHABLE,
-        &reference,
-        level,
-        evidence,
-        &facts,
-    );
+    let finding = Finding::new(causes::SECRET_STORE_UNREACHABLE, &reference, level)
+        .evidence(evidence)
+        .facts(&facts)
+        .confirmed_by(values);
+    cx.report(finding);
 }
 
 fn port_of(source: &Custom) -> Option<i32> {
@@ -114,14 +111,10 @@ pub(super) fn is_down(cx: &mut Context<'_>, source: &Custom, failure: &Failure) 
         let values = Comparison::between(replicas, failure.signal.evidence());
         let facts = [("source", &*label(&source.reference()))];
         let cause = causes::SECRET_PROVIDER_STOPPED;
-        cx.confirm(
-            values,
-            cause,
-            &server.reference(),
-            confidence::CERTAIN,
-            Vec::new(),
-            &facts,
-        );
+        let finding = Finding::new(cause, &server.reference(), confidence::CERTAIN)
+            .facts(&facts)
+            .confirmed_by(values);
+        cx.report(finding);
         return true;
     }
     let before = cx.findings.mark();
@@ -198,14 +191,10 @@ pub(super) fn needs_secret_of(cx: &mut Context<'_>, source: &Custom, writer: &Cu
     );
     let facts = [("source", &*name), ("secret", &*secret.key.name)];
     let cause = causes::SECRET_NEEDED_BY_OWN_SOURCE;
-    cx.confirm(
-        values,
-        cause,
-        &writer.reference(),
-        confidence::CERTAIN,
-        Vec::new(),
-        &facts,
-    );
+    let finding = Finding::new(cause, &writer.reference(), confidence::CERTAIN)
+        .facts(&facts)
+        .confirmed_by(values);
+    cx.report(finding);
     true
 }
 

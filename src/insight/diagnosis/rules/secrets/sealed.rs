@@ -8,7 +8,7 @@ use crate::{
     insight::{
         diagnosis::{
             Evidence, causes, confidence,
-            engine::{comparison::Comparison, context::Context, signal::field},
+            engine::{comparison::Comparison, context::Context, findings::Finding, signal::field},
             lookup::{conditions, success},
         },
         graph::secrets::Operator,
@@ -41,14 +41,10 @@ pub(super) fn examine(cx: &mut Context<'_>, object: &Custom) -> bool {
         let values = Comparison::failing(&status, synced);
         let cause = causes::SEALED_SECRET_NOT_MANAGED;
         let facts = [("secret", &*reference.key.name)];
-        cx.confirm(
-            values,
-            cause,
-            &reference,
-            confidence::CERTAIN,
-            Vec::new(),
-            &facts,
-        );
+        let finding = Finding::new(cause, &reference, confidence::CERTAIN)
+            .facts(&facts)
+            .confirmed_by(values);
+        cx.report(finding);
         return true;
     }
     if !is_undecryptable(object) {
@@ -59,14 +55,10 @@ pub(super) fn examine(cx: &mut Context<'_>, object: &Custom) -> bool {
     };
     let values = Comparison::between(status, evidence);
     let cause = causes::SEALED_SECRET_WRONG_SCOPE;
-    cx.confirm(
-        values,
-        cause,
-        &reference,
-        confidence::CERTAIN,
-        Vec::new(),
-        &[("sealed_for", &sealed_for)],
-    );
+    let finding = Finding::new(cause, &reference, confidence::CERTAIN)
+        .fact("sealed_for", &sealed_for)
+        .confirmed_by(values);
+    cx.report(finding);
     true
 }
 
@@ -154,17 +146,18 @@ fn key_is_lost(cx: &mut Context<'_>, object: &Custom, status: Evidence) -> bool 
             format!("running since {started}"),
         )
     });
-    let values = if is_certain {start.and_then(|start| Comparison::between(status.clone(), start))} else {None};
+    let values = if is_certain {
+        start.and_then(|start| Comparison::between(status.clone(), start))
+    } else {
+        None
+    };
     let deployment = cx.inventory().workload_of(&pod.reference());
     let cause = causes::SEALING_KEY_REPLACED;
-    cx.confirm(
-        values,
-        cause,
-        &deployment,
-        confidence::CERTAIN,
-        vec![status],
-        &[("victims", &count)],
-    );
+    let finding = Finding::new(cause, &deployment, confidence::CERTAIN)
+        .evidence([status])
+        .fact("victims", &count)
+        .confirmed_by(values);
+    cx.report(finding);
     true
 }
 

@@ -121,14 +121,10 @@ fn is_broken(
         );
         let values = Comparison::between(failure.signal.evidence(), allowed);
         let cause = causes::SECRET_STORE_DENIES_NAMESPACE;
-        cx.confirm(
-            values,
-            cause,
-            &reference,
-            confidence::CERTAIN,
-            Vec::new(),
-            &namespace,
-        );
+        let finding = Finding::new(cause, &reference, confidence::CERTAIN)
+            .facts(&namespace)
+            .confirmed_by(values);
+        cx.report(finding);
         return true;
     }
     credential::is_missing(cx, source, &writer.reference(), failure)
@@ -152,7 +148,11 @@ fn is_missing(
         return false;
     }
     cx.fail(format!("{} does not exist", label(wanted)), &named.field);
-    let stated = if named.has_kind {label(wanted)} else {format!("name: {}, without a kind", wanted.key.name)};
+    let stated = if named.has_kind {
+        label(wanted)
+    } else {
+        format!("name: {}, without a kind", wanted.key.name)
+    };
     let reference = field(&writer.object, &named.field, stated);
     let evidence = Vec::from_iter(complaint.map(|failure| failure.signal.evidence()));
     let missing = label(wanted);
@@ -169,14 +169,11 @@ fn is_missing(
         facts.push(("meant_kind", &other.kind));
         let values = Comparison::between(reference, field(&other, "kind", &*other.kind));
         let cause = causes::SECRET_SOURCE_WRONG_KIND;
-        cx.confirm(
-            values,
-            cause,
-            &writer.object,
-            confidence::CERTAIN,
-            evidence,
-            &facts,
-        );
+        let finding = Finding::new(cause, &writer.object, confidence::CERTAIN)
+            .evidence(evidence)
+            .facts(&facts)
+            .confirmed_by(values);
+        cx.report(finding);
         return true;
     }
     let meant = similar_source(cx, wanted);
@@ -186,14 +183,11 @@ fn is_missing(
     let place = if is_shared { wanted } else { &writer.object };
     let values = Comparison::absent(reference.clone(), &state);
     let evidence = [evidence, vec![reference]].concat();
-    cx.confirm(
-        values,
-        causes::SECRET_SOURCE_MISSING,
-        place,
-        confidence::CERTAIN,
-        evidence,
-        &facts,
-    );
+    let finding = Finding::new(causes::SECRET_SOURCE_MISSING, place, confidence::CERTAIN)
+        .evidence(evidence)
+        .facts(&facts)
+        .confirmed_by(values);
+    cx.report(finding);
     true
 }
 
@@ -241,14 +235,10 @@ pub(super) fn examine(cx: &mut Context<'_>, source: &Custom) -> Option<bool> {
         let values = Comparison::failing(&status.evidence(), ready);
         let cause = causes::CERTIFICATE_ISSUER_NOT_READY;
         let facts = [("message", &*ready.message)];
-        cx.confirm(
-            values,
-            cause,
-            &reference,
-            confidence::CONFIRMED,
-            Vec::new(),
-            &facts,
-        );
+        let finding = Finding::new(cause, &reference, confidence::CONFIRMED)
+            .facts(&facts)
+            .confirmed_by(values);
+        cx.report(finding);
         cx.demote_if_deeper(cause, before);
     } else if provider::is_unreachable(&failure) {
         provider::report_unreachable(cx, source, &failure);

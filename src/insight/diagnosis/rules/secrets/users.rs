@@ -224,7 +224,11 @@ fn follow_value(cx: &mut Context<'_>, pod: &Pod, writer: &Arc<Custom>, secret: &
             .evidence
             .iter()
             .any(|item| words::contains_word(&item.quote, &secret.key.name));
-        let fits = if found.cause == causes::IMAGE_PULL_AUTH {is_pull_secret} else {!is_pull_secret && (is_only_secret || names_it)};
+        let fits = if found.cause == causes::IMAGE_PULL_AUTH {
+            is_pull_secret
+        } else {
+            !is_pull_secret && (is_only_secret || names_it)
+        };
         fits && OF_VALUE.contains(&&*found.cause) && found.quotes(&user)
     };
     if !cx.findings.iter().any(is_effect) {

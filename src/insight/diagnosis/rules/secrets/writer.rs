@@ -12,7 +12,7 @@ use crate::{
             engine::{
                 comparison::Comparison,
                 context::Context,
-                findings::{Mark, Remark},
+                findings::{Finding, Mark, Remark},
                 signal::field,
             },
             lookup::{conditions, controller_logs},
@@ -195,13 +195,13 @@ fn merges_into_nothing(cx: &mut Context<'_>, object: &Custom, writer: &Writer<'_
         return true;
     }
     let policy = field(&writer.object, "spec.target.creationPolicy", "Merge");
-    cx.confirm(
-        Comparison::between(status, policy),
+    let finding = Finding::new(
         causes::EXTERNAL_SECRET_MERGES_INTO_NOTHING,
         &writer.object,
         confidence::CERTAIN,
-        Vec::new(),
-        &[("secret", &secret.key.name)],
-    );
+    )
+    .fact("secret", &secret.key.name)
+    .confirmed_by(Comparison::between(status, policy));
+    cx.report(finding);
     true
 }

@@ -8,7 +8,7 @@ use crate::{
         engine::{
             comparison::Comparison,
             context::Context,
-            findings::Mark,
+            findings::{Finding, Mark},
             signal::{Signal, field},
         },
         logs::csi::Operation,
@@ -115,14 +115,11 @@ fn no_attacher(cx: &mut Context<'_>, driver: &str, mut evidence: Vec<Evidence>) 
     let values = Comparison::against(required.as_ref(), &containers);
     evidence.push(containers);
     let facts = [("driver", driver), ("provisioner", workload.meta.name())];
-    cx.confirm(
-        values,
-        causes::CSI_ATTACHER_MISSING,
-        &object,
-        confidence::CONFIRMED,
-        evidence,
-        &facts,
-    );
+    let finding = Finding::new(causes::CSI_ATTACHER_MISSING, &object, confidence::CONFIRMED)
+        .evidence(evidence)
+        .facts(&facts)
+        .confirmed_by(values);
+    cx.report(finding);
 }
 
 /// Matches errors that a backend records on the PV, or on a custom resource of the same name

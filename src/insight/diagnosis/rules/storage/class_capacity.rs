@@ -4,7 +4,7 @@ use crate::{
     domain::{Claim, Kind, StorageCapacity},
     insight::diagnosis::{
         causes, confidence,
-        engine::{context::Context, signal::field},
+        engine::{context::Context, findings::Finding, signal::field},
     },
 };
 
@@ -51,13 +51,13 @@ fn check_capacity(cx: &mut Context<'_>, claim: &Claim, class: &str) {
             path,
             detail,
         )];
-        cx.report(
+        let finding = Finding::new(
             causes::BACKEND_OUT_OF_SPACE,
             &claim.reference(),
             confidence::WEAK,
-            evidence,
-            &[],
-        );
+        )
+        .evidence(evidence);
+        cx.report(finding);
     }
 }
 
@@ -75,7 +75,7 @@ fn several_defaults(cx: &mut Context<'_>, class: &str) {
     if defaults.len() <= 1 {
         return;
     }
-let Some(newest) = newest else {
+    let Some(newest) = newest else {
         return;
     };
     let names: Vec<&str> = defaults
@@ -88,11 +88,12 @@ let Some(newest) = newest else {
     let evidence = defaults
         .iter()
         .map(|storage_class| field(&storage_class.reference(), path, "true"));
-    cx.report(
+    let finding = Finding::new(
         causes::SEVERAL_DEFAULT_STORAGECLASSES,
         &newest.reference(),
         confidence::WEAK,
-        evidence.collect(),
-        &[("defaults", &names)],
-    );
+    )
+    .evidence(evidence)
+    .fact("defaults", &names);
+    cx.report(finding);
 }

@@ -6,7 +6,10 @@ use crate::{
     domain::{Container, Pod, Workload},
     insight::diagnosis::{
         Evidence, causes, confidence,
-        engine::{comparison::Comparison, context::Context, placeholders, signal::Signal},
+        engine::{
+            comparison::Comparison, context::Context, findings::Finding, placeholders,
+            signal::Signal,
+        },
         logs::{
             csi::{self, Operation},
             line,
@@ -161,14 +164,11 @@ pub(super) fn examine(
         .map(Signal::evidence)
         .chain(waiting.iter().cloned());
     let values = Comparison::exceeds(&counts(controller), 1, controller.ready);
-    cx.confirm(
-        values,
-        runbook,
-        &object,
-        confidence::CERTAIN,
-        evidence.collect(),
-        &facts,
-    );
+    let finding = Finding::new(runbook, &object, confidence::CERTAIN)
+        .evidence(evidence)
+        .facts(&facts)
+        .confirmed_by(values);
+    cx.report(finding);
     cx.explain(|found| found.cause == cause, before, confidence::POSSIBLE);
     false
 }

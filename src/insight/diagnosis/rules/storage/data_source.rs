@@ -4,7 +4,7 @@ use crate::{
     domain::{Claim, Custom, Key, Kind, Lookup, ObjectRef},
     insight::diagnosis::{
         Evidence, causes, confidence,
-        engine::{comparison::Comparison, context::Context, signal::field},
+        engine::{comparison::Comparison, context::Context, findings::Finding, signal::field},
         lookup::{controller_logs, words},
         rules,
     },
@@ -37,17 +37,14 @@ fn source_pvc(cx: &mut Context<'_>, claim: &Claim, name: &str, source_field: Evi
     } else if let values @ Some(_) = Comparison::absent(source_field.clone(), &source) {
         cx.fail(format!("source PVC {name} does not exist"), "");
         let object = claim.reference();
-let cause = causes::CLONE_SOURCE_MISSING;
+        let cause = causes::CLONE_SOURCE_MISSING;
         let evidence = [vec![source_field], cx.warnings(&object, &claim.meta)].concat();
         let facts = [("source", name)];
-        cx.confirm(
-            values,
-            cause,
-            &object,
-            confidence::CERTAIN,
-            evidence,
-            &facts,
-        );
+        let finding = Finding::new(cause, &object, confidence::CERTAIN)
+            .evidence(evidence)
+            .facts(&facts)
+            .confirmed_by(values);
+        cx.report(finding);
     }
 }
 
@@ -88,7 +85,7 @@ fn snapshot(
     let table = cx.inventory().custom("VolumeSnapshot");
     let found = table.and_then(|table| table.find(&claim.meta.key.namespace, name).cloned());
     let mut evidence = cx.warnings(object, &claim.meta);
-let facts = [("source", name)];
+    let facts = [("source", name)];
     let Some(found) = found else {
         let not_found = evidence
             .iter()
@@ -101,7 +98,12 @@ let facts = [("source", name)];
         };
         evidence.insert(0, source_field);
         let cause = causes::SNAPSHOT_SOURCE_MISSING;
-        return cx.confirm(values, cause, object, level, evidence, &facts);
+        return cx.report(
+            Finding::new(cause, object, level)
+                .evidence(evidence)
+                .facts(&facts)
+                .confirmed_by(values),
+        );
     };
     let ready = is_ready(&found);
     cx.expect(
@@ -121,12 +123,9 @@ let facts = [("source", name)];
     evidence.extend(cx.warnings(&snapshot, &found.meta));
     let values = Comparison::differs(field(&snapshot, "status.readyToUse", "false"), "true");
     let cause = causes::SNAPSHOT_NOT_READY;
-    cx.confirm(
-        values,
-        cause,
-        &snapshot,
-        confidence::CERTAIN,
-        evidence,
-        &facts,
-    );
+    let finding = Finding::new(cause, &snapshot, confidence::CERTAIN)
+        .evidence(evidence)
+        .facts(&facts)
+        .confirmed_by(values);
+    cx.report(finding);
 }

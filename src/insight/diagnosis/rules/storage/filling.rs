@@ -6,7 +6,7 @@ use crate::{
         Level,
         diagnosis::{
             causes, confidence,
-            engine::{comparison::Comparison, context::Context, signal::field},
+            engine::{comparison::Comparison, context::Context, findings::Finding, signal::field},
         },
         trends,
     },
@@ -19,7 +19,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, store: &Store, object: &ObjectRef) -
         return false;
     };
     let summary = forecast.summary();
-let growth = forecast.growth;
+    let growth = forecast.growth;
     cx.fail(
         format!("{store} is running out of space"),
         forecast.describe(),
@@ -30,12 +30,20 @@ let growth = forecast.growth;
         (Store::Pool(..), _) => (causes::PVE_STORAGE_FILLING_UP, confidence::STRONG),
     };
     let used = bytes(growth.used);
-let capacity = bytes(growth.capacity);
+    let capacity = bytes(growth.capacity);
     let text = format!("{used} of {capacity} used: {}", forecast.describe());
     let facts = [("store", &*store.to_string()), ("forecast", &*summary)];
     let usage = field(object, "usage history", text);
     // A forecast is not a measurement.
-    let values = if cause == causes::DISK_FULL { Comparison::exceeds(&usage, forecast.urgency(), Level::Ok) } else { None };
-    cx.confirm(values, cause, object, confidence, vec![usage], &facts);
+    let values = if cause == causes::DISK_FULL {
+        Comparison::exceeds(&usage, forecast.urgency(), Level::Ok)
+    } else {
+        None
+    };
+    let finding = Finding::new(cause, object, confidence)
+        .evidence([usage])
+        .facts(&facts)
+        .confirmed_by(values);
+    cx.report(finding);
     true
 }

@@ -50,7 +50,10 @@ pub(crate) fn consumers(cx: &mut Context<'_>, claim: &Claim, object: &ObjectRef)
         let evidence = Vec::from_iter(cx.last_event(object, &claim.meta, "WaitForFirstConsumer"));
         let values = Comparison::differs(field(object, "status.phase", "Pending"), "Bound");
         let cause = causes::WAIT_FOR_FIRST_CONSUMER;
-        cx.confirm(values, cause, object, confidence::CONFIRMED, evidence, &[]);
+        let finding = Finding::new(cause, object, confidence::CONFIRMED)
+            .evidence(evidence)
+            .confirmed_by(values);
+        cx.report(finding);
         return false;
     }
     if let Some(bypass) = pods.iter().find(|pod| pod.node.is_some()) {
@@ -68,7 +71,7 @@ pub(crate) fn consumers(cx: &mut Context<'_>, claim: &Claim, object: &ObjectRef)
 /// Whether a StatefulSet would use the PVC but cannot create its pod.
 fn pod_creation_fails(cx: &mut Context<'_>, claim: &Claim) -> bool {
     let namespace = &claim.meta.key.namespace;
-let name = &claim.meta.key.name;
+    let name = &claim.meta.key.name;
     let wants = |workload: &Workload| {
         let mut templates = workload.claim_templates.iter();
         let own = format!("-{}-", workload.meta.key.name);
@@ -88,7 +91,7 @@ let name = &claim.meta.key.name;
 fn scheduler_bypassed(cx: &mut Context<'_>, claim: &Claim, pod: &Pod) {
     let node = pod.node.as_deref().unwrap_or_default();
     let consumer = pod.reference();
-let object = claim.reference();
+    let object = claim.reference();
     let mut evidence = vec![field(&consumer, "spec.nodeName", node)];
     let values = Comparison::against(evidence.first(), &field(&object, "status.phase", "Pending"));
     evidence.extend(cx.last_event(&object, &claim.meta, "WaitForFirstConsumer"));
@@ -99,14 +102,11 @@ let object = claim.reference();
         ("claim", claim.meta.name()),
     ];
     let cause = causes::WFFC_NODENAME_BYPASS;
-    cx.confirm(
-        values,
-        cause,
-        &consumer,
-        confidence::CERTAIN,
-        evidence,
-        &facts,
-    );
+    let finding = Finding::new(cause, &consumer, confidence::CERTAIN)
+        .evidence(evidence)
+        .facts(&facts)
+        .confirmed_by(values);
+    cx.report(finding);
 }
 
 fn unschedulable(cx: &mut Context<'_>, claim: &Claim, object: &ObjectRef, pod: &Pod) {
@@ -151,7 +151,12 @@ fn unschedulable(cx: &mut Context<'_>, claim: &Claim, object: &ObjectRef, pod: &
     };
     let cause = causes::WAIT_FOR_FIRST_CONSUMER_CONSUMER_UNSCHEDULABLE;
     let facts = [("pod", &**pod.meta.name()), ("claim", claim.meta.name())];
-    cx.confirm(values, cause, &consumer, confidence, evidence, &facts);
+    cx.report(
+        Finding::new(cause, &consumer, confidence)
+            .evidence(evidence)
+            .facts(&facts)
+            .confirmed_by(values),
+    );
 }
 
 /// Whether a cause is in the storage that the PVC waits for.

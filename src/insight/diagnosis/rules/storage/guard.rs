@@ -5,7 +5,7 @@ use crate::{
     insight::{
         diagnosis::{
             Evidence, causes, confidence,
-            engine::{comparison::Comparison, context::Context, signal::field},
+            engine::{comparison::Comparison, context::Context, findings::Finding, signal::field},
             lookup::conditions,
             rules::{DELETION_GRACE, argocd::sync},
         },
@@ -140,14 +140,11 @@ fn report(cx: &mut Context<'_>, wait: &Wait<'_>) {
         facts.push(("scaled", "true"));
     }
     cx.fail(format!("the guard has stopped {waiter}"), keys.join(", "));
-    cx.confirm(
-        values,
-        runbook,
-        &wait.root(),
-        confidence::CERTAIN,
-        evidence,
-        &facts,
-    );
+    let finding = Finding::new(runbook, &wait.root(), confidence::CERTAIN)
+        .evidence(evidence)
+        .facts(&facts)
+        .confirmed_by(values);
+    cx.report(finding);
 }
 
 /// Returns what waits, and the word by which the runbooks choose their steps.
@@ -185,7 +182,8 @@ fn attempts(deleter: Deleter<'_>, pvcs: &[&Claim]) -> Vec<Evidence> {
         Deleter::Cascade(app) => (app.reference(), &app.meta),
         Deleter::Namespace(namespace) => (namespace.reference(), &namespace.meta),
     };
-    let refusal = refused_condition(deleter).map(|condition| conditions::signal(&object, condition).evidence());
+    let refusal = refused_condition(deleter)
+        .map(|condition| conditions::signal(&object, condition).evidence());
     let since = meta.deleting.time();
     let deleted = since.map(|at| field(&object, "metadata.deletionTimestamp", at.to_string()));
     refusal.into_iter().chain(deleted).collect()

@@ -154,8 +154,8 @@ mod tests {
             inventory.apply(Update::Freshness(Kind::Volume, live));
         }
         let logs = LogBook::new();
-let runbooks = Runbooks::new(Vec::new());
-let profile = Profile::default();
+        let runbooks = Runbooks::new(Vec::new());
+        let profile = Profile::default();
         let mut cx = Context::new(
             DiagnosisInput {
                 inventory: &inventory,
@@ -167,7 +167,7 @@ let profile = Profile::default();
             &std::sync::Arc::default(),
         );
         let object = ObjectRef::new(kind, "lvms", name);
-        cx.report("lvm-thin-pool-leftover", &object, 0.9, Vec::new(), &[]);
+        cx.report(Finding::new("lvm-thin-pool-leftover", &object, 0.9));
         match volume_fact(&cx, cx.findings.iter().next().unwrap()) {
             Some(("volumes_at_risk", pvcs)) => (Some(pvcs), false),
             other => (None, other.is_some()),

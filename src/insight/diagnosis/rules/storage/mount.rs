@@ -68,14 +68,11 @@ pub(super) fn report_unexplained(
         } else {
             let facts = [("message", &*csi::driver_message(&error.quote))];
             let own = failure.map(|event| Signal::event(event).evidence());
-            let evidence = own.into_iter().chain([error.clone()]).collect();
-            cx.report(
-                causes::MOUNT_FAILED,
-                &object,
-                confidence::WEAK,
-                evidence,
-                &facts,
-            );
+            let evidence = own.into_iter().chain([error.clone()]);
+            let finding = Finding::new(causes::MOUNT_FAILED, &object, confidence::WEAK)
+                .evidence(evidence)
+                .facts(&facts);
+            cx.report(finding);
         }
     }
     let quotes_failure = |found: &Finding| {
@@ -96,10 +93,7 @@ pub(crate) fn unmount(cx: &mut Context<'_>, pod: &Pod) {
     if cx.has_root_cause(confidence::SUPPORTED) {
         return;
     }
-let Some(node) = pod
-        .node
-        .as_deref()
-    else {
+    let Some(node) = pod.node.as_deref() else {
         return;
     };
     for claim in pod.claims().filter_map(|key| inventory.claims.get(&key)) {
@@ -123,13 +117,10 @@ let Some(node) = pod
         {
             let facts = [("claim", &**claim.meta.name()), ("error", &error)];
             let object = ObjectRef::new("Node", "", node);
-            cx.report(
-                causes::VOLUME_UNMOUNT_FAILED,
-                &object,
-                confidence::STRONG,
-                errors,
-                &facts,
-            );
+            let finding = Finding::new(causes::VOLUME_UNMOUNT_FAILED, &object, confidence::STRONG)
+                .evidence(errors)
+                .facts(&facts);
+            cx.report(finding);
         }
     }
 }

@@ -103,7 +103,11 @@ pub(super) fn examine(
         (Some(holder), _) => {
             facts.push(("holder", holder.meta.name()));
             let (runbook, object) = conflict(cx, holder, pod);
-            cx.confirm(values, runbook, &object, confidence, evidence, &facts);
+            let finding = Finding::new(runbook, &object, confidence)
+                .evidence(evidence)
+                .facts(&facts)
+                .confirmed_by(values);
+            cx.report(finding);
         }
         (None, Some(attachment)) => {
             let errors = release_errors(cx, claim, volume, attachment);
@@ -113,16 +117,17 @@ pub(super) fn examine(
             let error = csi::driver_message(error);
             facts.push(("error", &error));
             let object = ObjectRef::new("Node", "", &attachment.node);
-            cx.confirm(
-                values,
-                causes::VOLUME_NOT_RELEASED,
-                &object,
-                confidence,
-                [evidence, errors].concat(),
-                &facts,
-            );
+            let finding = Finding::new(causes::VOLUME_NOT_RELEASED, &object, confidence)
+                .evidence([evidence, errors].concat())
+                .facts(&facts)
+                .confirmed_by(values);
+            cx.report(finding);
         }
-        (None, None) => cx.report(cause, &claim.reference(), confidence, evidence, &facts),
+        (None, None) => cx.report(
+            Finding::new(cause, &claim.reference(), confidence)
+                .evidence(evidence)
+                .facts(&facts),
+        ),
     }
     cx.demote_if_deeper(cause, before);
     // The fix depends on whether the other node is alive.
@@ -214,10 +219,10 @@ fn examine_other_node(
 fn is_rolling_over(cx: &Context<'_>, old: &Pod, new: &Pod) -> bool {
     let inventory = cx.inventory();
     let owner = inventory.workload_of(&new.reference());
-    if owner.kind != "Deployment" { return false; }
-let deployment = inventory
-        .deployments
-        .get(&owner.key);
+    if owner.kind != "Deployment" {
+        return false;
+    }
+    let deployment = inventory.deployments.get(&owner.key);
     deployment.is_some_and(|own| own.desired == 1 && own.strategy != "Recreate")
         && inventory.workload_of(&old.reference()) == owner
         && old.meta.deleting.time().is_none()

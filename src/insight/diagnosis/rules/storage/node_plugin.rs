@@ -22,7 +22,7 @@ use crate::{
 /// Without that it has no topology to provision in, and no node could mount the volume.
 pub(crate) fn for_pending(cx: &mut Context<'_>, claim: &Claim, driver: &str) {
     let inventory = cx.inventory();
-let selected = claim.selected_node();
+    let selected = claim.selected_node();
     let is_relevant =
         |node: &&Arc<CsiNode>| selected.is_none_or(|name| **node.meta.name() == **name);
     let nodes: Vec<_> = inventory.csi_nodes.iter().filter(is_relevant).collect();
@@ -31,12 +31,12 @@ let selected = claim.selected_node();
     if !is_csi {
         return;
     }
-let Some(first) = nodes.first() else {
+    let Some(first) = nodes.first() else {
         return;
     };
     let registered = nodes.iter().find(|node| has(node, driver));
     let is_registered = registered.is_some();
-let listed = drivers(registered.unwrap_or(first));
+    let listed = drivers(registered.unwrap_or(first));
     let place = selected.map_or("any node", |name| name);
     cx.expect(
         is_registered,
@@ -68,13 +68,21 @@ let listed = drivers(registered.unwrap_or(first));
     let object = failing
         .or(sets.first())
         .map_or_else(|| first.reference(), |set| set.reference());
-    let level = if names_topology {confidence::CONFIRMED} else {confidence::SUPPORTED};
+    let level = if names_topology {
+        confidence::CONFIRMED
+    } else {
+        confidence::SUPPORTED
+    };
     let facts = [
         ("driver", driver),
         ("node", selected.map_or("", |name| name)),
     ];
     let cause = causes::CSI_NODE_PLUGIN_NOT_RUNNING;
-    cx.confirm(values, cause, &object, level, evidence, &facts);
+    let finding = Finding::new(cause, &object, level)
+        .evidence(evidence)
+        .facts(&facts)
+        .confirmed_by(values);
+    cx.report(finding);
     cx.demote_if_deeper(cause, before);
 }
 
@@ -218,7 +226,11 @@ impl Absence {
         let mut facts = vec![("driver", driver), ("node", node)];
         facts.extend(self.facts.iter().map(|(name, value)| (*name, &**value)));
         evidence.extend(self.evidence);
-        cx.confirm(values, self.runbook, &self.object, level, evidence, &facts);
+        let finding = Finding::new(self.runbook, &self.object, level)
+            .evidence(evidence)
+            .facts(&facts)
+            .confirmed_by(values);
+        cx.report(finding);
     }
 }
 

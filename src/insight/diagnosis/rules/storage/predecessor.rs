@@ -5,7 +5,7 @@ use crate::{
     insight::{
         diagnosis::{
             Evidence, causes, confidence,
-            engine::{comparison::Comparison, context::Context, signal::field},
+            engine::{comparison::Comparison, context::Context, findings::Finding, signal::field},
             lookup::workloads,
         },
         volumes::released::{
@@ -77,7 +77,11 @@ fn report(cx: &mut Context<'_>, volume: &Volume) {
     ];
     // The objects do not say whether the new start was intended.
     let level = confidence::STRONG;
-    cx.report(runbook, &object, level, evidence, &facts);
+    cx.report(
+        Finding::new(runbook, &object, level)
+            .evidence(evidence)
+            .facts(&facts),
+    );
 }
 
 /// Quotes what the journal has of a kept PV that was deleted.
@@ -118,7 +122,7 @@ pub(super) fn unfinished_rebind(cx: &mut Context<'_>, pvc: &Key) -> bool {
         return false;
     };
     let object = pv.reference();
-let name = pv.meta.name();
+    let name = pv.meta.name();
     cx.fail(
         format!("the rebind of PVC {pvc} has not finished"),
         format!("PV {name} is {}", pv.phase),
@@ -126,13 +130,10 @@ let name = pv.meta.name();
     let values = Comparison::differs(field(&object, "status.phase", &*pv.phase), "Bound");
     let evidence = vec![field(&object, "spec.claimRef", pvc.to_string())];
     let facts = [("pvc", &*pvc.to_string()), ("former", name.as_str())];
-    cx.confirm(
-        values,
-        causes::REBIND_UNFINISHED,
-        &object,
-        confidence::CERTAIN,
-        evidence,
-        &facts,
-    );
+    let finding = Finding::new(causes::REBIND_UNFINISHED, &object, confidence::CERTAIN)
+        .evidence(evidence)
+        .facts(&facts)
+        .confirmed_by(values);
+    cx.report(finding);
     true
 }

@@ -8,6 +8,7 @@ use crate::{
         causes, confidence,
         engine::{
             context::Context,
+            findings::Finding,
             signal::{Signal, field},
         },
         logs::csi::{self, Operation},
@@ -35,13 +36,14 @@ pub(crate) fn examine(cx: &mut Context<'_>, volume: &Volume) -> bool {
     );
     if failed {
         let evidence = vec![field(&object, "status.message", &*volume.message)];
-        cx.report(
+        let finding = Finding::new(
             causes::RESOURCE_HEALTH_DEGRADED,
             &object,
             confidence::LIKELY,
-            evidence,
-            &[("message", &volume.message)],
-        );
+        )
+        .evidence(evidence)
+        .fact("message", &volume.message);
+        cx.report(finding);
     }
     failed
         || is_stuck
@@ -61,14 +63,16 @@ pub(crate) fn deleted_in_use(cx: &mut Context<'_>, volume: &Volume) -> bool {
         format!("PV {} is Terminating", volume.meta.name()),
         format!("PVC {pvc} is bound to it"),
     );
-    cx.confirm(
-        rules::held_by_finalizers(&object, &volume.meta),
+    let finding = Finding::new(
         causes::PV_TERMINATING_VOLUME_KEPT,
         &object,
         confidence::CERTAIN,
-        vec![field(&object, "spec.claimRef", &pvc)],
-        &[("pvc", &pvc), ("former", volume.meta.name())],
-    );
+    )
+    .evidence([field(&object, "spec.claimRef", &pvc)])
+    .fact("pvc", &pvc)
+    .fact("former", volume.meta.name())
+    .confirmed_by(rules::held_by_finalizers(&object, &volume.meta));
+    cx.report(finding);
     true
 }
 
@@ -87,7 +91,7 @@ fn deletion(cx: &mut Context<'_>, volume: &Volume) -> bool {
     if !is_late && !keeps_failing {
         return false;
     }
-let Some(driver) = csi_drivers::driver_of(volume) else {
+    let Some(driver) = csi_drivers::driver_of(volume) else {
         return false;
     };
     let before = cx.findings.mark();
@@ -107,13 +111,10 @@ let Some(driver) = csi_drivers::driver_of(volume) else {
     if !cx.findings.has_since(before) {
         let evidence = [vec![Signal::event(failure).evidence()], errors.quotes()].concat();
         let facts = [("error", &*csi::driver_message(&failure.message))];
-        cx.report(
-            causes::VOLUME_DELETE_FAILED,
-            &object,
-            confidence::POSSIBLE,
-            evidence,
-            &facts,
-        );
+        let finding = Finding::new(causes::VOLUME_DELETE_FAILED, &object, confidence::POSSIBLE)
+            .evidence(evidence)
+            .facts(&facts);
+        cx.report(finding);
     }
     true
 }

@@ -84,14 +84,11 @@ fn foreign_options(cx: &mut Context<'_>, volume: &Volume, failure: &Evidence) ->
     );
     let facts = [("options", &*options), ("fs", fs), ("class", &volume.class)];
     let cause = causes::MOUNT_OPTION_INVALID;
-    cx.confirm(
-        values,
-        cause,
-        &object,
-        confidence::CERTAIN,
-        vec![failure.clone()],
-        &facts,
-    );
+    let finding = Finding::new(cause, &object, confidence::CERTAIN)
+        .evidence([failure.clone()])
+        .facts(&facts)
+        .confirmed_by(values);
+    cx.report(finding);
     true
 }
 
@@ -193,13 +190,10 @@ fn difference(cx: &mut Context<'_>, volume: &Volume, failure: &Evidence) {
         ("comparison", &comparison),
         ("error", &error),
     ];
-    cx.report(
-        causes::PV_DIFFERS,
-        &object,
-        confidence::STRONG,
-        vec![failure.clone(), quote],
-        &facts,
-    );
+    let finding = Finding::new(causes::PV_DIFFERS, &object, confidence::STRONG)
+        .evidence([failure.clone(), quote])
+        .facts(&facts);
+    cx.report(finding);
 }
 
 /// Reports another bound PV with the same handle, if it is meant for another share or the `waiting`
@@ -232,14 +226,15 @@ pub(super) fn shared_handle(cx: &mut Context<'_>, volume: &Volume, waiting: Opti
     let facts = [("other", &**pair[0].meta.name()), ("handle", handle)];
     let evidence = vec![copy.clone(), original.clone()];
     let values = Comparison::between(copy, original);
-    cx.confirm(
-        values,
+    let finding = Finding::new(
         causes::PV_HANDLE_SHARED,
         &pair[1].reference(),
         confidence::CERTAIN,
-        evidence,
-        &facts,
-    );
+    )
+    .evidence(evidence)
+    .facts(&facts)
+    .confirmed_by(values);
+    cx.report(finding);
     true
 }
 
@@ -271,12 +266,9 @@ pub(super) fn other_path(
             ),
         ];
         let facts = [("sought", sought), ("share", share)];
-        cx.report(
-            causes::VOLUME_PATH_DIFFERS,
-            object,
-            confidence::CERTAIN,
-            evidence,
-            &facts,
-        );
+        let finding = Finding::new(causes::VOLUME_PATH_DIFFERS, object, confidence::CERTAIN)
+            .evidence(evidence)
+            .facts(&facts);
+        cx.report(finding);
     }
 }

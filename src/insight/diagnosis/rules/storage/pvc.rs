@@ -2,20 +2,22 @@
 
 use crate::{
     domain::{Claim, Event, Key, Kind, Lookup, ObjectRef, StorageClass, Store},
-    insight::diagnosis::{
-        causes, confidence,
-        engine::{comparison::Comparison, context::Context, signal::field},
-        lookup::pod_stage::{self, Stage},
-        rules::{
-            self,
-            kubevirt::data_volume,
-            storage::{
-                class_capacity, data_source, filling, first_consumer, mount, provisioner, resize,
-                static_binding,
+    insight::{
+        diagnosis::{
+            causes, confidence,
+            engine::{comparison::Comparison, context::Context, findings::Finding, signal::field},
+            lookup::pod_stage::{self, Stage},
+            rules::{
+                self,
+                kubevirt::data_volume,
+                storage::{
+                    class_capacity, data_source, filling, first_consumer, mount, provisioner,
+                    resize, static_binding,
+                },
             },
         },
+        volumes::released::is_deleted_in_use,
     },
-    insight::volumes::released::is_deleted_in_use,
 };
 
 /// Title of the check that is skipped when no provisioner is involved.
@@ -122,7 +124,11 @@ fn lost(cx: &mut Context<'_>, claim: &Claim, object: &ObjectRef) {
     let values = Comparison::differs(field(object, "status.phase", "Lost"), "Bound");
     let cause = causes::PV_LOST;
     let facts = [("volume", &*claim.volume), ("claim", claim.meta.name())];
-    cx.confirm(values, cause, object, confidence::CERTAIN, evidence, &facts);
+    let finding = Finding::new(cause, object, confidence::CERTAIN)
+        .evidence(evidence)
+        .facts(&facts)
+        .confirmed_by(values);
+    cx.report(finding);
 }
 
 /// Returns the PVC's StorageClass, or reports why it has none.
@@ -174,7 +180,10 @@ fn class_of(
                     "there was no default when it was created",
                 );
                 let cause = causes::NO_DEFAULT_STORAGECLASS;
-                cx.confirm(values, cause, object, confidence::CERTAIN, evidence, &[]);
+                let finding = Finding::new(cause, object, confidence::CERTAIN)
+                    .evidence(evidence)
+                    .confirmed_by(values);
+                cx.report(finding);
                 // If an available PV has no StorageClass either, the PVC was meant for it.
                 if cx
                     .inventory()
@@ -209,8 +218,12 @@ fn no_such_class(cx: &mut Context<'_>, claim: &Claim, object: &ObjectRef, name: 
     );
     let values = Comparison::absent(field(object, "spec.storageClassName", name), &class);
     let cause = causes::STORAGECLASS_MISSING;
-let facts = [("class", name)];
-    cx.confirm(values, cause, object, confidence::CERTAIN, evidence, &facts);
+    let facts = [("class", name)];
+    let finding = Finding::new(cause, object, confidence::CERTAIN)
+        .evidence(evidence)
+        .facts(&facts)
+        .confirmed_by(values);
+    cx.report(finding);
 }
 
 /// Examines a bound PVC: expansion, a missing PV, free space and mounts.
@@ -225,13 +238,11 @@ fn bound(cx: &mut Context<'_>, claim: &Claim) -> bool {
     {
         cx.fail(format!("PV {} does not exist", claim.volume), "");
         let evidence = vec![field(&object, "spec.volumeName", &*claim.volume)];
-        cx.report(
-            causes::PV_LOST,
-            &object,
-            confidence::SUPPORTED,
-            evidence,
-            &[("volume", &claim.volume), ("claim", &claim.meta.key.name)],
-        );
+        let finding = Finding::new(causes::PV_LOST, &object, confidence::SUPPORTED)
+            .evidence(evidence)
+            .fact("volume", &claim.volume)
+            .fact("claim", &claim.meta.key.name);
+        cx.report(finding);
     }
     resize::full(cx, claim, &object);
     if !cx.has_cause(causes::DISK_FULL) {
@@ -301,7 +312,11 @@ pub(crate) fn before_creation(cx: &mut Context<'_>, claim: &Claim) {
     if inventory.volumes.find("", &claim.volume).is_some() {
         static_binding::examine(cx, claim, None);
     } else if cx.is_read(Kind::Volume, "") {
-        if claim.volume.is_empty() {drop(class_of(cx, claim, &claim.reference()))} else {static_binding::examine(cx, claim, None)}
+        if claim.volume.is_empty() {
+            drop(class_of(cx, claim, &claim.reference()))
+        } else {
+            static_binding::examine(cx, claim, None)
+        }
     }
 }
 

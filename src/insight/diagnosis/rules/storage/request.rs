@@ -9,6 +9,7 @@ use crate::{
         engine::{
             comparison::Comparison,
             context::Context,
+            findings::Finding,
             signal::{Signal, field},
         },
         logs::retry::Indirect,
@@ -68,14 +69,11 @@ fn size(cx: &mut Context<'_>, claim: &Claim, failure: Evidence) {
     if values.is_some() {
         let facts = [("allowed", &*format!("{bound} {}", limit.in_manifest()))];
         let cause = causes::VOLUME_SIZE_NOT_ALLOWED;
-        cx.confirm(
-            values,
-            cause,
-            &object,
-            confidence::CERTAIN,
-            vec![failure],
-            &facts,
-        );
+        let finding = Finding::new(cause, &object, confidence::CERTAIN)
+            .evidence([failure])
+            .facts(&facts)
+            .confirmed_by(values);
+        cx.report(finding);
     }
 }
 
@@ -105,11 +103,8 @@ fn copy(cx: &mut Context<'_>, claim: &Claim, class: &StorageClass, failure: Evid
     } else {
         return;
     };
-    cx.report(
-        causes::VOLUME_COPY_RUNNING,
-        &object,
-        level,
-        evidence,
-        &facts,
-    );
+    let finding = Finding::new(causes::VOLUME_COPY_RUNNING, &object, level)
+        .evidence(evidence)
+        .facts(&facts);
+    cx.report(finding);
 }

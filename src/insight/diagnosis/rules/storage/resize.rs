@@ -9,6 +9,7 @@ use crate::{
         engine::{
             comparison::Comparison,
             context::Context,
+            findings::Finding,
             signal::{Signal, field},
         },
         logs::csi::{self, Operation},
@@ -48,7 +49,11 @@ pub(crate) fn full(cx: &mut Context<'_>, claim: &Claim, object: &ObjectRef) {
             confidence::LIKELY
         };
         let facts = [("share", &*format!("{:.0}", share * 100.0))];
-        cx.confirm(values, causes::DISK_FULL, object, level, vec![used], &facts);
+        let finding = Finding::new(causes::DISK_FULL, object, level)
+            .evidence([used])
+            .facts(&facts)
+            .confirmed_by(values);
+        cx.report(finding);
     }
 }
 
@@ -60,7 +65,7 @@ pub(crate) fn resize(cx: &mut Context<'_>, claim: &Claim, object: &ObjectRef) {
     let conditions = claim.conditions.as_slice();
     let wants_more = !claim.capacity.is_zero() && claim.requested > claim.capacity;
     let wanted = claim.requested.in_manifest();
-let has = claim.capacity.in_manifest();
+    let has = claim.capacity.in_manifest();
 
     let size = field(
         object,
@@ -106,13 +111,10 @@ let has = claim.capacity.in_manifest();
         .map(|error| csi::driver_message(&error.quote))
     {
         evidence.push(size);
-        cx.report(
-            causes::RESIZE_FAILED,
-            object,
-            confidence::STRONG,
-            evidence,
-            &[("error", &error)],
-        );
+        let finding = Finding::new(causes::RESIZE_FAILED, object, confidence::STRONG)
+            .evidence(evidence)
+            .fact("error", &error);
+        cx.report(finding);
         cx.demote_if_deeper(causes::RESIZE_FAILED, before);
     } else if !cx.findings.has_since(before) {
         unanswered(cx, claim, driver, &resizers, size);
@@ -142,11 +144,8 @@ fn unanswered(
     evidence.extend(resizers.iter().map(|resizer| counts(resizer)));
     if is_running {
         return cx.report(
-            causes::RESIZE_NOT_STARTED,
-            &object,
-            confidence::POSSIBLE,
-            evidence,
-            &[],
+            Finding::new(causes::RESIZE_NOT_STARTED, &object, confidence::POSSIBLE)
+                .evidence(evidence),
         );
     }
     let before = cx.findings.mark();
@@ -164,7 +163,11 @@ fn unanswered(
         confidence::POSSIBLE
     };
     let cause = causes::RESIZER_NOT_RUNNING;
-    cx.confirm(values, cause, &object, level, evidence, &facts);
+    let finding = Finding::new(cause, &object, level)
+        .evidence(evidence)
+        .facts(&facts)
+        .confirmed_by(values);
+    cx.report(finding);
     cx.demote_if_deeper(cause, before);
 }
 
@@ -193,6 +196,9 @@ fn file_system_pending(
     evidence.extend(cx.quote_events(object, &claim.meta, |event| event.reason.contains("Resize")));
     cx.fail("the file system resize is pending", &*waiting.message);
     let cause = causes::RESIZE_PENDING;
-let values = Comparison::against(evidence.first(), size);
-    cx.confirm(values, cause, object, confidence::CERTAIN, evidence, &[]);
+    let values = Comparison::against(evidence.first(), size);
+    let finding = Finding::new(cause, object, confidence::CERTAIN)
+        .evidence(evidence)
+        .confirmed_by(values);
+    cx.report(finding);
 }

@@ -10,6 +10,7 @@ use crate::{
             engine::{
                 comparison::Comparison,
                 context::Context,
+                findings::Finding,
                 signal::{Signal, field},
             },
             lookup::conditions,
@@ -66,7 +67,7 @@ fn is_overdue(cx: &Context<'_>, object: &Custom) -> bool {
 
 fn queued(cx: &mut Context<'_>, restore: &Custom) -> bool {
     let reference = restore.reference();
-let name = restore.meta.name();
+    let name = restore.meta.name();
     let ahead = restores::all(cx.inventory()).find(|other| {
         other.meta.namespace() == restore.meta.namespace() && phase(other) == "InProgress"
     });
@@ -79,8 +80,9 @@ let name = restore.meta.name();
         cx.fail(title, "no other Restore is running");
         let cause = causes::VELERO_RESTORE_NOT_STARTED;
         let before = cx.findings.mark();
-let evidence = vec![phase_field(restore)];
-        cx.report(cause, &reference, confidence::SUPPORTED, evidence, &[]);
+        let evidence = vec![phase_field(restore)];
+        let finding = Finding::new(cause, &reference, confidence::SUPPORTED).evidence(evidence);
+        cx.report(finding);
         let server = Key::new(restore.meta.namespace(), "velero");
         rules::resource(cx, &Kind::Deployment.at(&server));
         cx.demote_if_deeper(cause, before);
@@ -93,13 +95,14 @@ let evidence = vec![phase_field(restore)];
         return false;
     }
     cx.fail(title, "that one is stuck");
-    cx.report(
+    let finding = Finding::new(
         causes::VELERO_RESTORE_QUEUED,
         &reference,
         confidence::STRONG,
-        vec![phase_field(restore), phase_field(ahead)],
-        &[("other", other)],
-    );
+    )
+    .evidence([phase_field(restore), phase_field(ahead)])
+    .fact("other", other);
+    cx.report(finding);
     true
 }
 
@@ -107,7 +110,8 @@ fn running(cx: &mut Context<'_>, restore: &Custom) -> bool {
     let title = format!("Restore {} is {}", restore.meta.name(), phase(restore));
     let mut is_failing = failed_transfers(cx, restores::transfers_of(cx.inventory(), restore));
     let transfers = restores::transfers_of(cx.inventory(), restore);
-    let waiting = transfers.filter(|transfer| TransferState::of(transfer) == TransferState::Waiting);
+    let waiting =
+        transfers.filter(|transfer| TransferState::of(transfer) == TransferState::Waiting);
     for transfer in waiting.take(MAX_EXAMINED) {
         is_failing |= not_started(cx, restore, transfer);
     }
@@ -129,7 +133,7 @@ fn running(cx: &mut Context<'_>, restore: &Custom) -> bool {
 
 fn failed(cx: &mut Context<'_>, restore: &Custom) -> bool {
     let reference = restore.reference();
-let phase = phase(restore);
+    let phase = phase(restore);
     cx.fail(format!("Restore {} is {phase}", restore.meta.name()), "");
     let mut evidence = vec![phase_field(restore)];
     for (path, text) in conditions::messages(restore) {
@@ -141,7 +145,10 @@ let phase = phase(restore);
     evidence.extend(errors.map(|count| field(&reference, "status.errors", count.to_string())));
     let facts = [("phase", phase)];
     let cause = causes::VELERO_RESTORE_ERRORS;
-    cx.report(cause, &reference, confidence::LIKELY, evidence, &facts);
+    let finding = Finding::new(cause, &reference, confidence::LIKELY)
+        .evidence(evidence)
+        .facts(&facts);
+    cx.report(finding);
     if failed_transfers(cx, restores::transfers_of(cx.inventory(), restore)) {
         return true;
     }
@@ -183,7 +190,9 @@ fn failed_transfers<'a>(cx: &mut Context<'_>, transfers: impl Iterator<Item = &'
 /// Examines why a transfer has not started. Returns whether something keeps it from starting.
 fn not_started(cx: &mut Context<'_>, restore: &Custom, transfer: &Custom) -> bool {
     let Some(key) = restores::pod_of(transfer) else {
-return restores::pvc_of(transfer).is_some_and(|pvc| is_overdue(cx, transfer) && waits_for(cx, restore, &Kind::Claim.at(&pvc)));
+        return restores::pvc_of(transfer).is_some_and(|pvc| {
+            is_overdue(cx, transfer) && waits_for(cx, restore, &Kind::Claim.at(&pvc))
+        });
     };
     match cx.look_up(Kind::Pod, &cx.inventory().pods, &key) {
         Lookup::Found(pod) if restores::is_through(transfer, pod) => {
@@ -197,16 +206,12 @@ return restores::pvc_of(transfer).is_some_and(|pvc| is_overdue(cx, transfer) && 
             let named = field(&transfer.reference(), "spec.pod", pod.clone());
             let values = Comparison::between(named, phase_field(transfer));
             let cause = causes::VELERO_RESTORE_POD_GONE;
-let object = restore.reference();
+            let object = restore.reference();
             let facts = [("pod", &*pod)];
-            cx.confirm(
-                values,
-                cause,
-                &object,
-                confidence::CONFIRMED,
-                Vec::new(),
-                &facts,
-            );
+            let finding = Finding::new(cause, &object, confidence::CONFIRMED)
+                .facts(&facts)
+                .confirmed_by(values);
+            cx.report(finding);
             true
         }
     }
@@ -216,13 +221,14 @@ let object = restore.reference();
 fn waits_for(cx: &mut Context<'_>, restore: &Custom, object: &ObjectRef) -> bool {
     let is_failing = rules::resource(cx, object);
     if is_failing {
-        cx.report(
+        let finding = Finding::new(
             causes::VELERO_RESTORE_STUCK,
             &restore.reference(),
             confidence::STRONG,
-            vec![phase_field(restore)],
-            &[("awaited", &object.short())],
-        );
+        )
+        .evidence([phase_field(restore)])
+        .fact("awaited", &object.short());
+        cx.report(finding);
     }
     is_failing
 }
@@ -251,10 +257,17 @@ pub(crate) fn waiting_pod(cx: &mut Context<'_>, pod: &Pod) {
     let mut evidence = vec![label];
     let inventory = cx.inventory();
     let all: Vec<&Custom> = restores::transfers_into(inventory, pod).collect();
-    evidence.extend(all.iter().take(MAX_EXAMINED).map(|transfer| phase_field(transfer)));
+    evidence.extend(
+        all.iter()
+            .take(MAX_EXAMINED)
+            .map(|transfer| phase_field(transfer)),
+    );
     let facts = [("restore", &**restore)];
     let cause = causes::VELERO_RESTORE_WAIT;
-    cx.report(cause, &reference, confidence::STRONG, evidence, &facts);
+    let finding = Finding::new(cause, &reference, confidence::STRONG)
+        .evidence(evidence)
+        .facts(&facts);
+    cx.report(finding);
     if failed_transfers(cx, all.iter().copied()) || !are_transfers_read(cx) {
         return;
     }
@@ -266,7 +279,9 @@ pub(crate) fn waiting_pod(cx: &mut Context<'_>, pod: &Pod) {
             .time()
             .is_some_and(|since| cx.is_older_than(since, START_SECONDS))
     });
-    let untaken = all.iter().find(|transfer| matches!(phase(transfer), "" | "New"));
+    let untaken = all
+        .iter()
+        .find(|transfer| matches!(phase(transfer), "" | "New"));
     if waits_long && let Some(transfer) = untaken {
         let agent = Kind::DaemonSet.at(&Key::new(transfer.meta.namespace(), "node-agent"));
         if !rules::resource(cx, &agent) {
@@ -279,7 +294,11 @@ pub(crate) fn waiting_pod(cx: &mut Context<'_>, pod: &Pod) {
             };
             let facts = [("agent_node", pod.node.as_deref().unwrap_or_default())];
             let cause = causes::VELERO_NODE_AGENT_MISSING;
-            cx.confirm(values, cause, &agent, level, vec![evidence], &facts);
+            let finding = Finding::new(cause, &agent, level)
+                .evidence([evidence])
+                .facts(&facts)
+                .confirmed_by(values);
+            cx.report(finding);
         }
     }
 }
@@ -290,7 +309,8 @@ fn left_out_of_backup(cx: &mut Context<'_>, pod: &Pod) {
     let name = pod.meta.labels.get("velero.io/backup-name");
     let mut backups = crate::insight::volumes::backup::all(cx.inventory());
     let backup = backups.find(|backup| Some(backup.meta.name()) == name);
-    let Some((backup, selector)) = backup.and_then(|backup| Some((backup, backup.at(PATH)?))) else {
+    let Some((backup, selector)) = backup.and_then(|backup| Some((backup, backup.at(PATH)?)))
+    else {
         return;
     };
     let text = format!("{selector}: objects without these labels are not in the Backup");

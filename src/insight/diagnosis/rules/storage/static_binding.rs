@@ -5,7 +5,7 @@ use crate::{
     insight::{
         diagnosis::{
             Evidence, causes, confidence,
-            engine::{comparison::Comparison, context::Context, signal::field},
+            engine::{comparison::Comparison, context::Context, findings::Finding, signal::field},
         },
         volumes::released::{describe_release, former_pvc},
     },
@@ -37,13 +37,9 @@ pub(crate) fn examine(cx: &mut Context<'_>, claim: &Claim, class: Option<&Storag
         );
         let evidence = binding_events(cx, claim);
         if !evidence.is_empty() {
-            cx.report(
-                causes::NO_MATCHING_STATIC_PV,
-                &object,
-                confidence::LIKELY,
-                evidence,
-                &[],
-            );
+            let finding = Finding::new(causes::NO_MATCHING_STATIC_PV, &object, confidence::LIKELY)
+                .evidence(evidence);
+            cx.report(finding);
         }
         return;
     }
@@ -126,8 +122,10 @@ fn candidate(claim: &Claim, volume: &Volume, wanted: &str, has_others: bool) -> 
             .map_or(String::new(), |(key, _)| key.to_string());
         return Some(taken(confidence::CERTAIN, "spec.claimRef", holder));
     }
-    if bound || released { return None; }
-let (path, first) = mismatched.first()?;
+    if bound || released {
+        return None;
+    }
+    let (path, first) = mismatched.first()?;
     let weight = if named || selected || reserved {
         confidence::WEAK
     } else {
@@ -157,7 +155,11 @@ fn already_claimed(cx: &mut Context<'_>, claim: &Claim, near: Candidate) {
         facts.extend([("pvc", &*key), ("history", history)]);
     }
     let cause = causes::STATIC_PV_ALREADY_CLAIMED;
-    cx.confirm(values, cause, &near.volume, near.weight, evidence, &facts);
+    let finding = Finding::new(cause, &near.volume, near.weight)
+        .evidence(evidence)
+        .facts(&facts)
+        .confirmed_by(values);
+    cx.report(finding);
 }
 
 fn binding_events(cx: &Context<'_>, claim: &Claim) -> Vec<Evidence> {
@@ -194,7 +196,11 @@ fn no_match(
     });
     let none = field(object, "(compared with the PVs)", "none is available");
     let offered = near.first().map_or(&none, |candidate| &candidate.evidence);
-    let values = if confidence >= confidence::CONFIRMED { Comparison::against(evidence.last(), offered) } else { None };
+    let values = if confidence >= confidence::CONFIRMED {
+        Comparison::against(evidence.last(), offered)
+    } else {
+        None
+    };
     evidence.extend(near.into_iter().take(3).map(|candidate| candidate.evidence));
     cx.fail("no PV matches the PVC", "");
     let facts = [
@@ -204,7 +210,11 @@ fn no_match(
         ("nearest", &nearest),
     ];
     let cause = causes::NO_MATCHING_STATIC_PV;
-    cx.confirm(values, cause, object, confidence, evidence, &facts);
+    let finding = Finding::new(cause, object, confidence)
+        .evidence(evidence)
+        .facts(&facts)
+        .confirmed_by(values);
+    cx.report(finding);
 }
 
 /// Why a PV does not match, as (field, reason) pairs.

@@ -14,6 +14,7 @@ use crate::{
             engine::{
                 comparison::Comparison,
                 context::Context,
+                findings::Finding,
                 signal::{field, uses},
             },
             rules,
@@ -107,14 +108,11 @@ pub(crate) fn of_namespace(cx: &mut Context<'_>, namespace: &Namespace) -> bool 
         ("each", &shell_words(&keys)),
     ];
     let evidence = [vec![deleted], policies].concat();
-    cx.confirm(
-        values,
-        causes::NAMESPACE_DELETES_PVCS,
-        &object,
-        confidence::CERTAIN,
-        evidence,
-        &facts,
-    );
+    let finding = Finding::new(causes::NAMESPACE_DELETES_PVCS, &object, confidence::CERTAIN)
+        .evidence(evidence)
+        .facts(&facts)
+        .confirmed_by(values);
+    cx.report(finding);
     true
 }
 
@@ -124,7 +122,8 @@ pub(crate) fn examine_user(cx: &mut Context<'_>, user: &Object) -> bool {
     let pvcs: Vec<Key> = match user {
         Object::Pod(_) | Object::Vm(_) => predecessor::pvcs_of(cx, user),
         Object::Workload(workload)
-            if workload.template.claims().next().is_some() || !workload.claim_templates.is_empty() =>
+            if workload.template.claims().next().is_some()
+                || !workload.claim_templates.is_empty() =>
         {
             predecessor::pvcs_of(cx, user)
         }
@@ -137,7 +136,7 @@ pub(crate) fn examine_user(cx: &mut Context<'_>, user: &Object) -> bool {
 
 fn report(cx: &mut Context<'_>, pvc: &Claim) {
     let inventory = cx.inventory();
-let object = pvc.reference();
+    let object = pvc.reference();
     let users: Vec<&Pod> = holders(inventory, pvc).collect();
     cx.expect(
         users.is_empty(),
@@ -156,7 +155,7 @@ let object = pvc.reference();
     let (deleter, record) = deleter(inventory, pvc).unzip();
     let values = rules::held_by_finalizers(&object, &pvc.meta);
     let held = values.iter().flat_map(Comparison::evidence).cloned();
-    let evidence = record
+    let evidence: Vec<_> = record
         .into_iter()
         .chain(held)
         .chain(users.iter().map(|pod| uses(pod, pvc.meta.name())))
@@ -167,24 +166,30 @@ let object = pvc.reference();
         ("claim", pvc.meta.name()),
         ("deleter", &deleter.unwrap_or_default()),
     ];
-    cx.confirm(
-        values,
+    let finding = Finding::new(
         causes::PVC_PROTECTION_IN_USE,
         &first.reference(),
         confidence::CERTAIN,
-        evidence,
-        &facts,
-    );
+    )
+    .evidence(evidence)
+    .facts(&facts)
+    .confirmed_by(values);
+    cx.report(finding);
 }
 
 /// Says what deleted a PVC, worded to follow its name, if an object records that.
 fn deleter(inventory: &Inventory, pvc: &Claim) -> Option<(String, Evidence)> {
     let meta = &pvc.meta;
-let object = pvc.reference();
+    let object = pvc.reference();
     let pruned = |app: &&Arc<App>| {
         let sync = app.operation.as_ref().filter(|sync| !sync.dry_run)?;
-        let mut results = sync.results.iter().filter(|result| result.status == "Pruned");
-        results.find(|result| ObjectRef::new(&result.kind, &result.namespace, &result.name) == object)?;
+        let mut results = sync
+            .results
+            .iter()
+            .filter(|result| result.status == "Pruned");
+        results.find(|result| {
+            ObjectRef::new(&result.kind, &result.namespace, &result.name) == object
+        })?;
         let quote = format!(
             "PVC {} Pruned, revision {}",
             meta.name(),

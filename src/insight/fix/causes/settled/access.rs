@@ -25,7 +25,7 @@ fn add_mode(case: &Case<'_>, bits: i64, adjective: &str) -> Option<Vec<Remedy>> 
     let mounted = Mounted::of(case)?;
     let source = mounted.source()?;
     let spec = &mounted.volume[source];
-let path = mounted.volume_path.clone().keys(&[source]);
+    let path = mounted.volume_path.clone().keys(&[source]);
     let default = (
         path.clone().keys(&["defaultMode"]),
         spec["defaultMode"].as_i64().unwrap_or(0o644),
@@ -54,9 +54,10 @@ let path = mounted.volume_path.clone().keys(&[source]);
 
 /// Runs a container that changes owners as root. That is settled only for an init container.
 pub(super) fn chown(case: &Case<'_>) -> Option<Vec<Remedy>> {
-    if case.fact("rootless_scc").is_some() { return None; }
-let container = case
-        .container()?;
+    if case.fact("rootless_scc").is_some() {
+        return None;
+    }
+    let container = case.container()?;
     let field = |key: &str| container.field(&["securityContext", key]);
     let mut edits = vec![set(field("runAsUser"), 0)];
     let of_pod = case.target.pod_field(&["securityContext", "runAsNonRoot"]);
@@ -77,7 +78,7 @@ let container = case
 
 pub(super) fn capability(case: &Case<'_>) -> Option<Vec<Remedy>> {
     let container = case.container()?;
-let capability = case.fact("capability")?;
+    let capability = case.fact("capability")?;
     let path = container.field(&["securityContext", "capabilities", "add"]);
     // A program that changes the owner of its files or its group goes on to change its user.
     let needed = match capability {
@@ -126,9 +127,9 @@ pub(super) fn token(case: &Case<'_>) -> Option<Vec<Remedy>> {
 /// another one is offered too.
 pub(super) fn subject(case: &Case<'_>) -> Option<Vec<Remedy>> {
     let name = case.fact("service_account")?;
-let home = case.fact("home")?;
+    let home = case.fact("home")?;
     let bound = case.fact("bound")?;
-let bound_in = case.fact("bound_in")?;
+    let bound_in = case.fact("bound_in")?;
     let index = items(&case.target.manifest["subjects"])
         .iter()
         .position(|subject| {
@@ -137,7 +138,11 @@ let bound_in = case.fact("bound_in")?;
                 .unwrap_or(&case.target.object.key.namespace);
             subject["kind"] == "ServiceAccount" && subject["name"] == bound && namespace == bound_in
         })?;
-    let (key, value) = if bound_in == home {("name", name)} else {("namespace", home)};
+    let (key, value) = if bound_in == home {
+        ("name", name)
+    } else {
+        ("namespace", home)
+    };
     let edit = set(nth(FieldPath::of(&["subjects"]), index).keys(&[key]), value);
     let summary = format!(
         "Set the {key} of the subject of {} to {value}",
@@ -170,7 +175,7 @@ pub(super) fn account(case: &Case<'_>) -> Option<Vec<Remedy>> {
 /// Adds a rule for exactly the denied request. The user has to choose any but a plain read.
 pub(super) fn permission(case: &Case<'_>) -> Option<Vec<Remedy>> {
     let verb = case.fact("verb")?;
-let resource = case.fact("resource")?;
+    let resource = case.fact("resource")?;
     let group = case.fact("group")?.trim_matches('"');
     let rule = json!({"apiGroups": [group], "resources": [resource], "verbs": [verb]});
     let is_plain_read = matches!(verb, "get" | "list" | "watch")

@@ -27,7 +27,7 @@ fn failing_probe(case: &Case<'_>) -> Option<&'static str> {
 /// one, the paths of other probes and of health endpoints are offered.
 pub(super) fn path(case: &Case<'_>) -> Option<Vec<Remedy>> {
     let container = case.container()?;
-let probe = failing_probe(case)?;
+    let probe = failing_probe(case)?;
     let (pod, running) = container_of(case.inventory, case.cause, case.grounds.container())?;
     let field = |probe: &str| container.field(&[&format!("{probe}Probe"), "httpGet", "path"]);
     let path_of = |probe: &str| text(case.target.at(&field(probe)));
@@ -58,7 +58,7 @@ let probe = failing_probe(case)?;
 /// Sets the scheme that the probe's error says the server speaks.
 pub(super) fn scheme(case: &Case<'_>) -> Option<Vec<Remedy>> {
     let container = case.container()?;
-let probe = failing_probe(case)?;
+    let probe = failing_probe(case)?;
     let says = |phrase: &str| {
         case.cause
             .evidence

@@ -35,7 +35,7 @@ pub(super) struct Mounted<'t> {
 impl<'t> Mounted<'t> {
     pub(super) fn of(case: &'t Case<'_>) -> Option<Self> {
         let container = case.container()?;
-let at = case.fact("mount")?;
+        let at = case.fact("mount")?;
         let mount = list(&container.spec["volumeMounts"])
             .iter()
             .find(|mount| mount["mountPath"] == at)?;
@@ -104,7 +104,7 @@ pub(super) fn sub_path(case: &Case<'_>) -> Option<Vec<Remedy>> {
 pub(super) fn mount_singly(case: &Case<'_>) -> Option<Vec<Remedy>> {
     let mounted = Mounted::of(case).filter(|mounted| !mounted.has_sub_path())?;
     let files = mounted.files(case)?;
-let directory = mounted.at.trim_end_matches('/');
+    let directory = mounted.at.trim_end_matches('/');
     let (first, others) = files.split_first()?;
     let mut edits = vec![
         set(mounted.field("subPath"), &**first),
@@ -117,7 +117,7 @@ let directory = mounted.at.trim_end_matches('/');
         edits.push(append(mounted.container.field(&["volumeMounts"]), mount));
     }
     let missing = case.fact("file")?;
-let volume = case.fact("volume")?;
+    let volume = case.fact("volume")?;
     let change = Remedy::new(format!("Mount the files of {volume} one by one"), edits)
         .noting(format!(
             "This helps if the image has {missing}. If it does not, add the file to {volume}."
@@ -185,8 +185,8 @@ pub(super) fn move_mount(case: &Case<'_>) -> Option<Vec<Remedy>> {
 /// Mounts a volume where another container has it, or else at the directory of the missing file.
 pub(super) fn add_mount(case: &Case<'_>) -> Option<Vec<Remedy>> {
     let container = case.container()?;
-let volume = case.fact("volume")?;
-let file = case.fact("file")?;
+    let volume = case.fact("volume")?;
+    let file = case.fact("file")?;
     let mut mounts = case
         .target
         .containers()
@@ -238,7 +238,7 @@ fn replaceable_directory(path: &str) -> Option<&str> {
 /// Mounts an emptyDir where the program writes to a read-only root file system.
 pub(super) fn writable_directory(case: &Case<'_>) -> Option<Vec<Remedy>> {
     let container = case.container()?;
-let file = case.fact("file")?;
+    let file = case.fact("file")?;
     let label = case.target.label(container.name);
     let replaceable = replaceable_directory(file);
     let parent = Some(parent(file)).filter(|parent| !parent.is_empty());

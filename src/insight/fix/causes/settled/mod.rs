@@ -62,7 +62,8 @@ impl Case<'_> {
     /// Returns the failing container, as the manifest declares it.
     fn container(&self) -> Option<TemplateContainer<'_>> {
         let failing = || {
-            let (_, container) = container_of(self.inventory, self.cause, self.grounds.container())?;
+            let (_, container) =
+                container_of(self.inventory, self.cause, self.grounds.container())?;
             Some(&*container.name)
         };
         self.target
@@ -113,9 +114,13 @@ pub(super) fn workload(
         &*cause.object.kind,
         "ConfigMap" | "Secret" | "ServiceAccount"
     );
-let mut objects = vec![&cause.object];
-if is_referred_to { objects.extend(cause.evidence.iter().map(|evidence| &evidence.object)); }
-let found = objects.into_iter().find(|object| WITH_PODS.contains(&&*object.kind))?;
+    let mut objects = vec![&cause.object];
+    if is_referred_to {
+        objects.extend(cause.evidence.iter().map(|evidence| &evidence.object));
+    }
+    let found = objects
+        .into_iter()
+        .find(|object| WITH_PODS.contains(&&*object.kind))?;
     Some(declared_object(inventory, found))
 }
 
@@ -221,7 +226,11 @@ fn offer(case: &Case<'_>, changes: Vec<Remedy>) -> Result<Proposal, NoFix> {
         options.push(proposal);
     }
     let question = format!("the evidence does not settle the fix: {finding}");
-    if is_open {Err(NoFix::Choices { question, options })} else {choose(question, options)}
+    if is_open {
+        Err(NoFix::Choices { question, options })
+    } else {
+        choose(question, options)
+    }
 }
 
 /// Returns the path of a list's item by its position.
@@ -233,18 +242,20 @@ fn nth(mut list: FieldPath, index: usize) -> FieldPath {
 /// Returns the keys of the ConfigMap or Secret with this name, if they were read.
 fn keys_of(case: &Case<'_>, is_secret: bool, name: &Value) -> Option<Vec<String>> {
     let key = Key::new(&case.target.object.key.namespace, name.as_str()?);
-    let keys: Vec<_> = if is_secret {case
-            .inventory
+    let keys: Vec<_> = if is_secret {
+        case.inventory
             .secret_data(&key)
             .found()?
             .values
             .keys()
-            .collect()} else {case
-            .inventory
+            .collect()
+    } else {
+        case.inventory
             .config_data(&key)
             .found()?
             .values
             .keys()
-            .collect()};
+            .collect()
+    };
     Some(keys.into_iter().map(ToString::to_string).collect())
 }

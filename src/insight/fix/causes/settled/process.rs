@@ -22,10 +22,10 @@ const MEBIBYTE: i64 = 1 << 20;
 /// Renames a misspelt variable. One from `envFrom` is repeated under the right name.
 pub(super) fn variable_name(case: &Case<'_>) -> Option<Vec<Remedy>> {
     let container = case.container()?;
-let wanted = case.fact("variable")?;
-let near = case.fact("near")?;
+    let wanted = case.fact("variable")?;
+    let near = case.fact("near")?;
     let env = container.field(&["env"]);
-let label = case.target.label(container.name);
+    let label = case.target.label(container.name);
     let variable = env.clone().item("name", near);
 
     Some(vec![
@@ -63,7 +63,11 @@ pub(super) fn split_command(case: &Case<'_>) -> Option<Vec<Remedy>> {
         return None;
     };
     let line = text(line);
-    let words: Vec<&str> = if line.contains(|c: char| "\"'`$&|;<>*\\\n".contains(c)) {vec!["sh", "-c", line]} else {line.split_whitespace().collect()};
+    let words: Vec<&str> = if line.contains(|c: char| "\"'`$&|;<>*\\\n".contains(c)) {
+        vec!["sh", "-c", line]
+    } else {
+        line.split_whitespace().collect()
+    };
     let summary = format!(
         "Split the {key} of {} into words",
         case.target.label(container.name)
@@ -77,7 +81,7 @@ pub(super) fn split_command(case: &Case<'_>) -> Option<Vec<Remedy>> {
 /// Writes a memory limit in mebibytes, and a request that has the same mistake.
 pub(super) fn memory_unit(case: &Case<'_>) -> Option<Vec<Remedy>> {
     let container = case.container()?;
-let meant = case.fact("meant")?;
+    let meant = case.fact("meant")?;
     let field = |key: &str| container.field(&["resources", key, "memory"]);
     let mut edits = vec![set(field("limits"), meant)];
     let request = quantity(case.target.at(&field("requests")));

@@ -67,15 +67,17 @@ pub(super) fn backend(case: &Case<'_>) -> Option<Vec<Remedy>> {
         ("backendRefs", "name"),
     ];
     let is_local = case.fact("service_ns")? == &*case.target.object.key.namespace;
-    if !is_local { return None; }
-let missing = case.fact("service")?;
+    if !is_local {
+        return None;
+    }
+    let missing = case.fact("service")?;
     Some(rename(case, "Service", missing, &fields))
 }
 
 pub(super) fn scale_target(case: &Case<'_>) -> Option<Vec<Remedy>> {
     let scaled = &case.target.manifest["spec"]["scaleTargetRef"];
     let kind = scaled["kind"].as_str()?;
-let name = scaled["name"].as_str()?;
+    let name = scaled["name"].as_str()?;
     Some(rename(case, kind, name, &[("scaleTargetRef", "name")]))
 }
 
@@ -90,7 +92,13 @@ fn rename(case: &Case<'_>, kind: &str, missing: &str, fields: &[Field]) -> Vec<R
         return Vec::new();
     }
     let has_typo = names.iter().any(|name| is_typo(missing, name));
-    names.retain(|name| if has_typo {is_typo(missing, name)} else {case.fact("near") == Some(name.as_str())});
+    names.retain(|name| {
+        if has_typo {
+            is_typo(missing, name)
+        } else {
+            case.fact("near") == Some(name.as_str())
+        }
+    });
     // The PVC of another workload has that workload's data.
     names.retain(|name| {
         let mut users = mounted_by(
@@ -181,9 +189,9 @@ pub(super) fn unread_keys(case: &Case<'_>) -> Option<NoFix> {
 /// client's own key may be right too.
 pub(super) fn password(case: &Case<'_>) -> Option<Vec<Remedy>> {
     let container = case.container()?;
-let variable = case.fact("variable")?;
+    let variable = case.fact("variable")?;
     let secret = case.fact("server_secret")?;
-let key = case.fact("server_key")?;
+    let key = case.fact("server_key")?;
     let item = container.field(&["env"]).item("name", variable);
     let reference = item.keys(&["valueFrom", "secretKeyRef"]);
     let own = case.target.at(&reference).get("name").map(text)?;
@@ -217,9 +225,7 @@ fn references<'m>(case: &Case<'m>, fields: &[Field], name: &str) -> Vec<Referenc
     )];
     while let Some((path, parent, value)) = open.pop() {
         for (index, item) in value.as_array().into_iter().flatten().enumerate() {
-            let path = match item["name"]
-                .as_str()
-            {
+            let path = match item["name"].as_str() {
                 Some(name) if NAMED_LISTS.contains(&parent) => path.clone().item("name", name),
                 _ => nth(path.clone(), index),
             };
@@ -228,11 +234,15 @@ fn references<'m>(case: &Case<'m>, fields: &[Field], name: &str) -> Vec<Referenc
         for (key, child) in value.as_object().into_iter().flatten() {
             let path = path.clone().keys(&[key]);
             let is_field = |&(mapping, field): &Field| mapping == parent && field == key;
-            if *child == name && fields.iter().any(is_field) {found.push(Reference {
+            if *child == name && fields.iter().any(is_field) {
+                found.push(Reference {
                     path,
                     mapping: value,
                     parent,
-                })} else {open.push((path, key.as_str(), child))}
+                })
+            } else {
+                open.push((path, key.as_str(), child))
+            }
         }
     }
     found

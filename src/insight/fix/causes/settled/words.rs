@@ -85,7 +85,7 @@ fn locate<'t>(text: &'t str, word: &str) -> Option<(usize, &'t str)> {
     let is_part = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '-' | '.');
     let found = text.match_indices(word).filter_map(|(at, _)| {
         let before = &text[..at];
-let after = &text[at + word.len()..];
+        let after = &text[at + word.len()..];
         let is_inside = before.ends_with(is_part) && word.starts_with(is_part)
             || word.ends_with(is_part) && after.starts_with(is_part);
         let rank = [":", "//", "@"]

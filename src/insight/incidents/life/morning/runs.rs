@@ -39,10 +39,14 @@ impl Runs {
             return;
         }
         let text = Masked::message(text).to_string();
-        self.lines.push(if has_recovered {MorningLine {
+        self.lines.push(if has_recovered {
+            MorningLine {
                 sequel: "it has succeeded since".into(),
                 ..MorningLine::new(LineKind::Recovered, Some(at), text)
-            }} else {MorningLine::new(LineKind::Failed, Some(at), text)});
+            }
+        } else {
+            MorningLine::new(LineKind::Failed, Some(at), text)
+        });
     }
 
     fn add_syncs(&mut self, night: Night<'_>) {

@@ -65,7 +65,10 @@ pub(super) fn ways(request: &Request<'_>) -> Ways {
         (None, Some(true)) => vec![Placement::InPlace],
         (None, Some(false)) => vec![Placement::Beside(None), Placement::InPlace],
     };
-    placements.iter().map(|placement| way(request, placement)).collect()
+    placements
+        .iter()
+        .map(|placement| way(request, placement))
+        .collect()
 }
 
 fn way(request: &Request<'_>, placement: &Placement) -> Result<Step, String> {
@@ -76,7 +79,7 @@ fn way(request: &Request<'_>, placement: &Placement) -> Result<Step, String> {
         (Some(copy), request.copies.content_of(copy))
     };
     let key = new_name(request, placement)?;
-let is_in_place = *placement == Placement::InPlace;
+    let is_in_place = *placement == Placement::InPlace;
     request.check_unreserved(&key)?;
     let namespace = NamespacePlan::of(request.inputs, &key.namespace, None);
     if namespace.state == NamespaceState::Terminating {
@@ -114,7 +117,11 @@ let is_in_place = *placement == Placement::InPlace;
         add(ImpactLevel::Plain, text);
     }
     let mut swap = None;
-    if let Some(original) = request.pvc.as_ref().filter(|original| is_in_place && **original != key) {
+    if let Some(original) = request
+        .pvc
+        .as_ref()
+        .filter(|original| is_in_place && **original != key)
+    {
         let text = format!(
             "it then moves that volume behind PVC {original}, without what was written since the copy"
         );
@@ -138,7 +145,9 @@ let is_in_place = *placement == Placement::InPlace;
                 "the volume is made only when a pod first uses the PVC (WaitForFirstConsumer)";
             add(ImpactLevel::Plain, text.into());
         }
-if namespace.state != NamespaceState::NotRead { impact.extend(namespace.impact()); }
+        if namespace.state != NamespaceState::NotRead {
+            impact.extend(namespace.impact());
+        }
         impact.extend(request.kept_volume_lines(&key));
     }
     let restore = SnapshotRestore {
@@ -304,7 +313,7 @@ fn new_pvc(
         assumed.push("the original's volume mode is not recorded: Filesystem is used".into());
     }
     let title = request.title();
-let bytes = size.bytes();
+    let bytes = size.bytes();
     let text =
         format!("it creates PVC {key} ({bytes}, StorageClass {class}) with the data of {title}");
     impact.push(ImpactLine::new(ImpactLevel::Plain, text));
@@ -333,11 +342,13 @@ fn storage_class(
     assumed: &mut Vec<String>,
 ) -> Result<Text, String> {
     let inventory = request.inventory();
-    let driver = content.and_then(|content| content.text("spec.driver")).or_else(|| {
-        let name = request.copy.text("spec.volumeSnapshotClassName")?;
-        let class = inventory.custom("VolumeSnapshotClass")?.find("", name)?;
-        class.text("driver")
-    });
+    let driver = content
+        .and_then(|content| content.text("spec.driver"))
+        .or_else(|| {
+            let name = request.copy.text("spec.volumeSnapshotClassName")?;
+            let class = inventory.custom("VolumeSnapshotClass")?.find("", name)?;
+            class.text("driver")
+        });
     let fits = |name: &Text| {
         let class = inventory.classes.find("", name);
         class.is_some_and(|class| driver.is_none_or(|driver| class.provisioner == driver))

@@ -117,7 +117,7 @@ impl SnapshotRestore {
     ) -> Result<(), WaitResult> {
         for object in self.objects() {
             let kind = text_at(object, "/kind");
-let object = self.create(session, object).await?;
+            let object = self.create(session, object).await?;
             created.push(format!("{kind} {}", name(&object)));
             match kind {
                 "VolumeSnapshot" => self.wait_for_import(session, &object).await?,

@@ -72,9 +72,9 @@ impl Part<'_> {
     /// The lines about what the Backup holds, and what may keep Velero from restoring it.
     pub(super) fn backup_lines(&self, restore: &VeleroRestore) -> Vec<ImpactLine> {
         let request = self.request;
-let backup = self.request.copy;
+        let backup = self.request.copy;
         let inventory = request.inventory();
-let restores_all = restore.swaps.is_empty();
+        let restores_all = restore.swaps.is_empty();
         let mut lines = vec![request.copy_line()];
 
         let pvcs: Vec<&Text> = self.pvcs().collect();
@@ -83,7 +83,11 @@ let restores_all = restore.swaps.is_empty();
                 "it has the data of PVC {}",
                 join_truncated(&pvcs, MAX_NAMES)
             );
-            lines.push(if restores_all {ImpactLine::new(ImpactLevel::Plain, text)} else {ImpactLine::detail(text)});
+            lines.push(if restores_all {
+                ImpactLine::new(ImpactLevel::Plain, text)
+            } else {
+                ImpactLine::detail(text)
+            });
         }
         let mut add = |level, text: String| lines.push(ImpactLine::new(level, text));
         if has_unrecorded_snapshots(backup) {

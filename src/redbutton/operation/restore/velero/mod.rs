@@ -54,7 +54,7 @@ struct Part<'a> {
 
 pub(super) fn ways(request: &Request<'_>) -> Ways {
     let inventory = request.inventory();
-let backup = request.copy;
+    let backup = request.copy;
     if !inventory.is_listed("PodVolumeBackup") {
         let reason = "the PodVolumeBackups were not read, so it is not known into which volumes Velero would write";
         return vec![Err(reason.into())];
@@ -76,7 +76,9 @@ let backup = request.copy;
     }
     let volumes = request.copies.volumes_in(backup);
     let parts = namespaces.into_iter().map(|namespace| {
-        let own = volumes.iter().filter(|volume| volume.namespace == namespace);
+        let own = volumes
+            .iter()
+            .filter(|volume| volume.namespace == namespace);
         Part {
             request,
             volumes: own.cloned().collect(),
@@ -181,13 +183,17 @@ impl Part<'_> {
         for (volume, pod) in self.file_copies() {
             is_vacant &= self.can_write_files(volume, pod)?;
         }
-        if is_vacant {self.missing_objects(found.is_some())} else {self.swapped_in(&wanted)}
+        if is_vacant {
+            self.missing_objects(found.is_some())
+        } else {
+            self.swapped_in(&wanted)
+        }
     }
 
     /// Restores what the namespace lacks, including its workloads.
     fn missing_objects(&self, has_namespace: bool) -> Result<Step, String> {
         let request = self.request;
-let namespace = &self.namespace;
+        let namespace = &self.namespace;
         let effect = if has_namespace {
             format!(
                 "it creates the objects of {} that are missing in namespace {namespace}, also those that were deleted on purpose; objects that exist stay as they are",
@@ -220,7 +226,7 @@ let namespace = &self.namespace;
             return Ok(true);
         };
         let inventory = self.request.inventory();
-let pvc = self.key(name);
+        let pvc = self.key(name);
         let kinds = [
             WorkloadKind::Deployment,
             WorkloadKind::StatefulSet,
@@ -241,7 +247,7 @@ let pvc = self.key(name);
     /// Restores only the data of these PVCs, in a namespace that lasts until they are swapped in.
     fn swapped_in(&self, wanted: &[Text]) -> Result<Step, String> {
         let request = self.request;
-let inventory = self.request.inventory();
+        let inventory = self.request.inventory();
         let into = unused_name(&self.namespace, "restoring", |name| {
             inventory.namespaces.find("", name).is_some()
         });
@@ -276,7 +282,7 @@ let inventory = self.request.inventory();
     /// The rule that gives the copy of a PVC the present size, and a node if no pod will choose one.
     fn fit_pvc(&self, name: &Text) -> Value {
         let key = self.key(name);
-let mut patch = json!({});
+        let mut patch = json!({});
         let present = self.request.inventory().claims.get(&key);
         if let Some(pvc) = present {
             let size = pvc.requested.max(pvc.capacity).value().to_string();
@@ -297,7 +303,7 @@ let mut patch = json!({});
 
     fn beside(&self, name: Option<&Text>) -> Result<Step, String> {
         let namespace = &self.namespace;
-let inventory = self.request.inventory();
+        let inventory = self.request.inventory();
         let exists = |name: &str| inventory.namespaces.find("", name).is_some();
         let into = name
             .cloned()
@@ -321,9 +327,11 @@ let inventory = self.request.inventory();
         let all: BTreeSet<Text> = self.pvcs().cloned().chain(self.wanted_pvcs()).collect();
         let all = Vec::from_iter(all);
         let restore = self.restore_into(&into, &all, Idle::Sleeps);
-        let pods = if restore.file_copies.is_empty() {"no application starts, and no pod is restored"} else {
-                "no application starts: idle pods mount the copies, so that you can look at the files"
-            };
+        let pods = if restore.file_copies.is_empty() {
+            "no application starts, and no pod is restored"
+        } else {
+            "no application starts: idle pods mount the copies, so that you can look at the files"
+        };
         impact.push(ImpactLine::new(ImpactLevel::Plain, pods));
         impact.extend(self.without_volume(&all, &into));
         Ok(self.step(
@@ -364,7 +372,7 @@ let inventory = self.request.inventory();
             resources.extend(PODS);
         }
         let mut restore = self.restore();
-let new = NewNamespace::plan(self, into, rules);
+        let new = NewNamespace::plan(self, into, rules);
         restore.pvcs = wanted.iter().cloned().collect();
         restore
             .file_copies
@@ -391,9 +399,13 @@ let new = NewNamespace::plan(self, into, rules);
             None => format!("--namespace={}", self.namespace),
         };
         let subject = shell_word(&subject);
-let backup = shell_word(request.copy.meta.name());
+        let backup = shell_word(request.copy.meta.name());
         let command = format!("redbutton volumes restore {subject} --backup {backup}");
-        if restore.swaps.is_empty() {format!("{command} --as {}", shell_word(&restore.into))} else {command}
+        if restore.swaps.is_empty() {
+            format!("{command} --as {}", shell_word(&restore.into))
+        } else {
+            command
+        }
     }
 
     fn step(&self, way: String, restore: VeleroRestore, mut impact: Vec<ImpactLine>) -> Step {

@@ -76,7 +76,7 @@ pub(super) fn only_files(volumes: &[CopiedVolume], wanted: &[Text], idle: Idle) 
 fn only_helper(pod: &str, copied: &[(&Text, Option<&Text>)], idle: Idle) -> Value {
     const HELPER: &str = "/spec/initContainers/0";
     let mut volumes = Vec::new();
-let mut mounts = Vec::new();
+    let mut mounts = Vec::new();
     for (name, pvc) in copied {
         volumes.push(match pvc {
             Some(pvc) => json!({"name": name, "persistentVolumeClaim": {"claimName": pvc}}),

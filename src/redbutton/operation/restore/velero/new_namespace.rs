@@ -36,7 +36,9 @@ impl NewNamespace {
     pub(super) fn plan(part: &Part<'_>, name: &str, rules: Vec<Value>) -> Self {
         let inputs = part.request.inputs;
         let original = inputs.inventory.namespaces.find("", &part.namespace);
-        let labels = original.iter().flat_map(|namespace| namespace.meta.labels.iter());
+        let labels = original
+            .iter()
+            .flat_map(|namespace| namespace.meta.labels.iter());
         let labels: Map<String, Value> = labels
             .filter(|(key, _)| {
                 key.starts_with("pod-security.kubernetes.io/")
@@ -47,7 +49,7 @@ impl NewNamespace {
         let ranges = NamespacePlan::of(inputs, &part.namespace, None).ranges;
         let metadata = json!({"name": name, "labels": labels, "annotations": ranges});
         let inventory = inputs.inventory;
-let time = inputs.now.strftime("%Y%m%d-%H%M%S");
+        let time = inputs.now.strftime("%Y%m%d-%H%M%S");
         let pvcs = inventory.claims.in_namespace(&part.namespace);
         let pods = inventory.pods.in_namespace(&part.namespace);
         let originals = pvcs.map(|pvc| &pvc.meta).chain(pods.map(|pod| &pod.meta));

@@ -108,7 +108,10 @@ impl VeleroRestore {
                     "PVC {into}/{pvc} exists by now, and Velero could write over its files"
                 ));
             }
-            if let Some(user) = pods.iter().find(|other| name(other) == &**pod || uses(other, pvc)) {
+            if let Some(user) = pods
+                .iter()
+                .find(|other| name(other) == &**pod || uses(other, pvc))
+            {
                 return refuse(format!(
                     "pod {into}/{} exists by now, and would start on an empty PVC {pvc}",
                     name(user)
@@ -147,7 +150,11 @@ impl VeleroRestore {
             _ => {}
         }
         let transfers = self.transfers(session, restore).await;
-        let first = |state| transfers.iter().find(|transfer| state_of(transfer) == state);
+        let first = |state| {
+            transfers
+                .iter()
+                .find(|transfer| state_of(transfer) == state)
+        };
         let failure = first(TransferState::Failed).map(|transfer| {
             format!(
                 "{} was not restored: {}",
@@ -183,7 +190,10 @@ impl VeleroRestore {
 
     async fn queued(&self, session: &Session<'_>) -> String {
         let all = session.list(&self.restores()).await.unwrap_or_default();
-        match all.iter().find(|other| other["status"]["phase"] == "InProgress") {
+        match all
+            .iter()
+            .find(|other| other["status"]["phase"] == "InProgress")
+        {
             Some(ahead) => format!(
                 "waits behind Restore {}: Velero runs one at a time",
                 name(ahead)
@@ -269,7 +279,8 @@ impl VeleroRestore {
             .collect();
         let is_ready = |pod: &Value| {
             let mut conditions = pod["status"]["conditions"].as_array().into_iter().flatten();
-            conditions.any(|condition| condition["type"] == "Ready" && condition["status"] == "True")
+            conditions
+                .any(|condition| condition["type"] == "Ready" && condition["status"] == "True")
         };
         Ok(match pods.iter().find(|pod| !is_ready(pod)) {
             Some(pod) => {
@@ -376,7 +387,7 @@ impl VeleroRestore {
             result => result?,
         };
         let restore = name(&created);
-let namespace = text_at(&created, "/metadata/namespace");
+        let namespace = text_at(&created, "/metadata/namespace");
         let title = format!("Restore {restore}");
         let read = || self.progress(session, restore);
         let ended = session.wait_for(&title, STEP_TIMEOUT, read).await;
@@ -391,8 +402,8 @@ let namespace = text_at(&created, "/metadata/namespace");
             })?;
         }
         let checked = self.check_volumes(session, restore).await;
-        let count =
-            checked.map_err(|error| reworded(error, |message| format!("{ended}, but {message}")))?;
+        let count = checked
+            .map_err(|error| reworded(error, |message| format!("{ended}, but {message}")))?;
         let done = format!(
             "{ended}: {} restored in {}",
             counted(count, "PVC"),
@@ -488,7 +499,7 @@ fn copied(transfer: &Value) -> String {
 /// Describes what a transfer that has not started waits for.
 async fn awaited(session: &Session<'_>, transfer: &Value) -> Result<String, RequestError> {
     let namespace = text_at(transfer, "/spec/pod/namespace");
-let pod = text_at(transfer, "/spec/pod/name");
+    let pod = text_at(transfer, "/spec/pod/name");
     let by_agent = format!("{} waits for Velero's node agent", volume_of(transfer));
     if pod.is_empty() {
         let [namespace, name] = ["namespace", "pvc"]
@@ -508,7 +519,8 @@ let pod = text_at(transfer, "/spec/pod/name");
     let found = session
         .get(&format!("{}/{pod}", core(namespace, "pods")))
         .await?;
-    let Some(found) = found.filter(|live| live["metadata"]["uid"] == transfer["spec"]["pod"]["uid"])
+    let Some(found) =
+        found.filter(|live| live["metadata"]["uid"] == transfer["spec"]["pod"]["uid"])
     else {
         return Ok(format!(
             "pod {pod}, through which its files are written, was deleted"

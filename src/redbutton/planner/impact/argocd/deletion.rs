@@ -111,7 +111,7 @@ fn of_contents(
     object: Option<&Object>,
 ) {
     let kind = &resource.kind;
-let name = &resource.name;
+    let name = &resource.name;
     if matches!(&**kind, "Namespace" | CRD) {
         plan.raise_tier(Tier::Catastrophe);
         let text = format!("{kind} {name}: all of its objects are deleted too");
@@ -133,7 +133,7 @@ pub(in crate::redbutton::planner::impact) fn of_possible(
     add_deletions: impl FnOnce(&mut OperationPlan),
 ) {
     let tier = plan.tier;
-let existing_lines = plan.impact.len();
+    let existing_lines = plan.impact.len();
     let pvcs = plan.deleted_pvcs().count();
     let certainty = plan.certainty;
     plan.certainty = certainty.max(Certainty::Possible);
@@ -185,15 +185,17 @@ fn may_hold_data(resource: &AppResource) -> bool {
 pub(super) fn of_uninspectable(plan: &mut OperationPlan, resource: &AppResource) {
     plan.require_override(DataAtRisk::Lost);
     let kind = &resource.kind;
-let name = &resource.name;
+    let name = &resource.name;
     let text = format!("{kind} {name}: its data and backups cannot be checked from here");
     plan.add_impact(ImpactLevel::Loss, text);
 }
 
 /// A resource's object, if it is in this cluster.
 pub(super) fn live(cx: &ImpactContext<'_>, app: &App, resource: &AppResource) -> Option<Object> {
-    if !app.deploys_beside_itself() { return None; }
-cx.inventory.object(&resource.reference())
+    if !app.deploys_beside_itself() {
+        return None;
+    }
+    cx.inventory.object(&resource.reference())
 }
 
 /// The options of a resource's object. One that was not read has none.

@@ -188,12 +188,14 @@ impl<'a> Deploy<'a> {
             }
             for user in mounted_by(cx.inventory, &object.key) {
                 if pruned.contains(&user)
-                    || self.pushed(&user).any(|change| change == PushedChange::Unmounts)
+                    || self
+                        .pushed(&user)
+                        .any(|change| change == PushedChange::Unmounts)
                 {
                     continue;
                 }
                 let name = &user.key.name;
-let pvc = &object.key.name;
+                let pvc = &object.key.name;
                 let text = if user.kind == Kind::Vm.as_str()
                     && cx.inventory.vmis.get(&user.key).is_some()
                 {
@@ -261,8 +263,8 @@ let pvc = &object.key.name;
             });
         }
         let mut recreated = Vec::new();
-let mut forced = Vec::new();
-let mut others = Vec::new();
+        let mut forced = Vec::new();
+        let mut others = Vec::new();
         for resource in self.applied() {
             self.add_applied(plan, cx, resource);
             match self.fate_when_applied(cx, resource) {
@@ -367,7 +369,7 @@ let mut others = Vec::new();
             let pvcs = set.map_or_else(Vec::new, |set| pvcs_outside(cx, &set, &(start..end)));
             if !pvcs.is_empty() {
                 let name = &resource.name;
-let replicas = end - start;
+                let replicas = end - start;
                 let text =
                     format!("StatefulSet {name} is scaled to {replicas} with whenScaled: Delete");
                 plan.add_impact(ImpactLevel::Loss, text);

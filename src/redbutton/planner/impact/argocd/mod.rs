@@ -97,12 +97,20 @@ pub(in crate::redbutton) fn of_refresh(plan: &mut OperationPlan, app: &App) {
         .push(fact.with_plural("are compared with Git again"));
     let Some(auto) = app.auto_sync else { return };
     let text = "if Git has a new commit, auto-sync deploys it";
-    if auto.prune {plan.add_impact(
+    if auto.prune {
+        plan.add_impact(
             ImpactLevel::Caution,
             format!("{text}, and prunes whatever is no longer in Git"),
-        )} else {plan.add_impact(ImpactLevel::Plain, text)}
+        )
+    } else {
+        plan.add_impact(ImpactLevel::Plain, text)
+    }
     plan.loss = Loss::Of("without a new commit, nothing is deleted");
-    let undo = if auto.prune {"revert that commit, which brings back resources but not their data"} else {"revert that commit"};
+    let undo = if auto.prune {
+        "revert that commit, which brings back resources but not their data"
+    } else {
+        "revert that commit"
+    };
     plan.undo = Some(undo.into());
 }
 
@@ -214,7 +222,11 @@ pub(in crate::redbutton) fn of_auto_sync_on(
     preview: &Preview,
 ) {
     // a typed command may change the settings of an auto-sync that is already on
-    let resting = if preview.typed.drops_settings { None } else { app.resting_sync };
+    let resting = if preview.typed.drops_settings {
+        None
+    } else {
+        app.resting_sync
+    };
     let kept = app.auto_sync.or(resting);
     let auto = kept.unwrap_or_default();
     let deploy = Deploy {

@@ -179,7 +179,11 @@ pub(super) fn add(plan: &mut OperationPlan, removal: &Removal<'_>, affected: &[A
 fn line(text: &str, effect: Effect, secrets: &[&Affected]) -> ImpactLine {
     let mut users = BTreeMap::<&str, Vec<String>>::new();
     for user in secrets.iter().flat_map(|secret| &secret.users) {
-        let consequence = if effect.is_outage() {user.outage} else {"used by"};
+        let consequence = if effect.is_outage() {
+            user.outage
+        } else {
+            "used by"
+        };
         users
             .entry(consequence)
             .or_default()

@@ -121,10 +121,12 @@ pub(super) fn of_scale_down(
     let mut pods = pods_of(cx, workload);
     if workload.kind == WorkloadKind::StatefulSet {
         let ordinal = |pod: &Pod| {
-        let (_, number) = pod.meta.name().rsplit_once('-')?;
-        number.parse().ok()
+            let (_, number) = pod.meta.name().rsplit_once('-')?;
+            number.parse().ok()
         };
-        pods.retain(|pod| ordinal(pod).is_none_or(|number| !workload.ordinals(left).contains(&number)));
+        pods.retain(|pod| {
+            ordinal(pod).is_none_or(|number| !workload.ordinals(left).contains(&number))
+        });
     } else if left > 0 {
         // The controller chooses, and keeps the pods that run.
         of_empty_dirs(plan, workload, &pods);
@@ -190,9 +192,13 @@ pub(super) fn of_unknown_change(
 
 fn pods_of<'a>(cx: &ImpactContext<'a>, workload: &'a Workload) -> Vec<&'a Pod> {
     let inventory = cx.inventory;
-let meta = &workload.meta;
+    let meta = &workload.meta;
     let sets = inventory.replica_sets.in_namespace(meta.namespace());
-    let sets = sets.filter(|set| set.meta.controller().is_some_and(|owner| owner.uid == meta.uid));
+    let sets = sets.filter(|set| {
+        set.meta
+            .controller()
+            .is_some_and(|owner| owner.uid == meta.uid)
+    });
     let owners = sets.map(|set| &set.meta).chain([meta]);
     let mut pods: Vec<&Pod> = owners
         .flat_map(|owner| inventory.pods_owned_by(&owner.uid))
@@ -213,7 +219,8 @@ fn ephemeral_pvcs(pods: &[&Pod]) -> Option<Scratch> {
     let mut names = Vec::new();
     for pod in pods {
         let volumes = pod.spec.volumes.iter();
-        let ephemeral = volumes.filter(|volume| matches!(volume.source, VolumeSource::Ephemeral { .. }));
+        let ephemeral =
+            volumes.filter(|volume| matches!(volume.source, VolumeSource::Ephemeral { .. }));
         names.extend(ephemeral.map(|volume| format!("{}-{}", pod.meta.name(), volume.name)));
     }
     (!names.is_empty()).then_some(Scratch::EphemeralPvcs(names))

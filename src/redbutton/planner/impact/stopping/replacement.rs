@@ -29,12 +29,14 @@ pub(super) fn of(
     forecast: &Forecast,
 ) -> Predicted {
     let inventory = cx.inventory;
-let namespace = pod.meta.namespace();
+    let namespace = pod.meta.namespace();
     let reference = pod
         .meta
         .controller()
         .map(|owner| inventory.owner_reference(owner, namespace));
-    let controller = reference.as_ref().and_then(|reference| inventory.object(reference));
+    let controller = reference
+        .as_ref()
+        .and_then(|reference| inventory.object(reference));
     let reference = reference.unwrap_or_else(|| pod.reference());
     if let Some(reason) = why_not_replaced(cx, pod, controller.as_ref()) {
         return Predicted {
@@ -56,7 +58,10 @@ let namespace = pod.meta.namespace();
         (None, Some(PodPlacement::Tight(reason))) => Prediction::MayStayPending(reason.into()),
         (None, None)
             if pod.node.is_none()
-                && pod.conditions.iter().any(|condition| condition.reason == "Unschedulable") =>
+                && pod
+                    .conditions
+                    .iter()
+                    .any(|condition| condition.reason == "Unschedulable") =>
         {
             Prediction::MayStayPending("this pod cannot be scheduled either".into())
         }
@@ -73,24 +78,26 @@ fn why_not_replaced(
     pod: &Pod,
     controller: Option<&Object>,
 ) -> Option<NoReplacement> {
-    Some(match pod.meta.controller().map(|owner| owner.kind.as_str()) {
-        None if cx
-            .inventory
-            .apps_managing(Kind::Pod.as_str(), &pod.meta)
-            .is_empty() =>
-        {
-            NoReplacement::NoController
-        }
-        None => NoReplacement::OnlyByArgoCd,
-        _ if cx.deletes_controllers_of(&pod.meta) => NoReplacement::DeletedController,
-        _ if controller.is_some_and(|controller| controller.meta().deleting.is_some()) => {
-            NoReplacement::TerminatingController
-        }
-        Some("Job") if pod.is_finished() => NoReplacement::FinishedJob,
-        Some("Job") => NoReplacement::RunningJob,
-        Some(kind) if REPLACE_PODS.contains(&kind) => return None,
-        Some(_) => NoReplacement::UnknownController,
-    })
+    Some(
+        match pod.meta.controller().map(|owner| owner.kind.as_str()) {
+            None if cx
+                .inventory
+                .apps_managing(Kind::Pod.as_str(), &pod.meta)
+                .is_empty() =>
+            {
+                NoReplacement::NoController
+            }
+            None => NoReplacement::OnlyByArgoCd,
+            _ if cx.deletes_controllers_of(&pod.meta) => NoReplacement::DeletedController,
+            _ if controller.is_some_and(|controller| controller.meta().deleting.is_some()) => {
+                NoReplacement::TerminatingController
+            }
+            Some("Job") if pod.is_finished() => NoReplacement::FinishedJob,
+            Some("Job") => NoReplacement::RunningJob,
+            Some(kind) if REPLACE_PODS.contains(&kind) => return None,
+            Some(_) => NoReplacement::UnknownController,
+        },
+    )
 }
 
 /// Returns why a workload cannot start a pod from a template, apart from scheduling.
@@ -119,8 +126,12 @@ pub(super) fn rollout_blocker(
     pods: &[&Pod],
 ) -> Option<Blocker> {
     blocker(plan, cx, workload, template).or_else(|| {
-let alike: &[&Pod] = if *template == *workload.template { pods } else { &[] };
-let forecast = placement::of_replacements(cx, alike.iter().copied());
+        let alike: &[&Pod] = if *template == *workload.template {
+            pods
+        } else {
+            &[]
+        };
+        let forecast = placement::of_replacements(cx, alike.iter().copied());
         pods.iter()
             .find_map(|pod| match forecast.placement(&pod.meta.key)? {
                 PodPlacement::Nowhere(reason) => Some(Blocker::Unschedulable(reason.to_string())),
@@ -136,7 +147,7 @@ fn missing_object(
     spec: &PodSpec,
 ) -> Option<Blocker> {
     let inventory = cx.inventory;
-let mut found = None;
+    let mut found = None;
     for object in required_by(namespace, spec) {
         let name = &object.key.name;
         match (inventory.exists(&object), inventory.object(&object)) {

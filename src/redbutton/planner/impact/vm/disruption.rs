@@ -90,7 +90,9 @@ fn of_disruption(
                 guest::of_shutdown(plan, cx, vmi);
             }
             let vm = cx.inventory.vms.get(&vmi.meta.key);
-            if let AfterShutdown::Boots(_) = after && let Some(vm) = vm {
+            if let AfterShutdown::Boots(_) = after
+                && let Some(vm) = vm
+            {
                 guest::of_boot(plan, cx, vm);
             }
         }

@@ -55,8 +55,12 @@ fn of_target(
         plan.add_impact(ImpactLevel::Caution, format!("so far, {failures}"));
     }
     let node = &vmi.node;
-    let pod = if cx.inventory.nodes.is_empty() { None } else { launcher(cx, vmi) };
-let Some(pod) = pod else {
+    let pod = if cx.inventory.nodes.is_empty() {
+        None
+    } else {
+        launcher(cx, vmi)
+    };
+    let Some(pod) = pod else {
         let text = format!(
             "whether it fits on another node: it runs on {node}, but its pod or the nodes are not known"
         );

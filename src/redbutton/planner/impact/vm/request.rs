@@ -18,7 +18,7 @@ pub(in crate::redbutton) fn of_request(
     state: &VmState<'_>,
 ) {
     let vm = cx.inventory.vms.get(key);
-let vmi = cx.inventory.vmis.get(key);
+    let vmi = cx.inventory.vmis.get(key);
     let boots = matches!(request, VmRequest::Start | VmRequest::Restart);
     let may_fit = !boots || vm.is_none_or(|vm| guest::of_boot(plan, cx, vm));
     if request != VmRequest::Migrate || vmi.is_none_or(|vmi| placement::of_migration(plan, cx, vmi))

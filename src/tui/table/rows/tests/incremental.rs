@@ -97,7 +97,7 @@ fn check(fixture: &mut Fixture, options: &ListOptions<'_>) -> Result<(), TestCas
     let rows = |fixture: &mut Fixture| {
         let names = fixture.names(options);
         let source = fixture.source();
-let list = &fixture.list;
+        let list = &fixture.list;
         let levels = (0..list.len()).map(|at| list.row(&source, at, &[]).unwrap().level);
         let levels: Vec<Level> = levels.collect();
         (names, levels, list.unfiltered(), fixture.filter.is_fuzzy())

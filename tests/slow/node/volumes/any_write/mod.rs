@@ -88,7 +88,7 @@ fn run(node: &Node, part: u64, count: usize) {
 /// Runs a line, and confirms it unless that takes the override.
 fn attempt(stage: &Stage<'_>, line: &str) -> Outcome {
     let home = stage.node.home.path();
-let kubeconfig = &stage.node.kubeconfig;
+    let kubeconfig = &stage.node.kubeconfig;
     let mut command = program(&["run", "--", line], home, Some(kubeconfig));
     command.env("KUBE_EDITOR", commands::editor(stage));
     let mut screen = Screen::spawn(command);

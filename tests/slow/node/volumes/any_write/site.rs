@@ -71,8 +71,8 @@ impl<'a> Site<'a> {
     pub fn written(&self) -> &Written {
         self.written.get_or_init(|| {
             let stage = self.stage;
-let name = &self.name;
-let workload = self.shape.workload;
+            let name = &self.name;
+            let workload = self.shape.workload;
             let pvc = if workload == "sts" {
                 "data-db-0"
             } else {
@@ -97,7 +97,7 @@ let workload = self.shape.workload;
     /// Restarts the workload without the program, and waits until the data is gone.
     pub fn lose_data(self) {
         let written = self.written();
-let name = &self.name;
+        let name = &self.name;
         self.stage
             .run(&format!("kubectl rollout restart deploy -n {name}"));
         written.wait_until_deleted();

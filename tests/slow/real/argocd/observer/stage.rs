@@ -230,7 +230,7 @@ impl<'a> Tenant<'a> {
         let app = TestApp::with_files(&stage.argo, name, "app", &files).await;
         app.git(&["branch", "--quiet", "--set-upstream-to=origin/main"]);
         let url = app.git(&["remote", "get-url", "origin"]);
-let checkout = app.checkout();
+        let checkout = app.checkout();
         stage.configure(&format!(
             "[[repository]]\nurl = {url:?}\ncheckout = {checkout:?}"
         ));
@@ -292,7 +292,7 @@ let checkout = app.checkout();
             Interference::SnapshotDeleted => {
                 let path = format!("{}/{DATA}", snapshots(&self.name));
                 let cluster = &self.stage.argo.cluster;
-let options = json!({});
+                let options = json!({});
                 let deleted = cluster.request("DELETE", &path, "application/json", &options);
                 deleted.await.unwrap();
             }

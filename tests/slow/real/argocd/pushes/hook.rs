@@ -204,7 +204,7 @@ async fn the_guard_holds_the_pvc_of_a_push_that_was_confirmed_without_a_login() 
     let guarded = site.redbutton("volumes guard --yes").await;
     assert_eq!(guarded.code, 0, "{guarded:?}");
     let sources = [site.source("shop")];
-let automated = json!({"prune": true});
+    let automated = json!({"prune": true});
     let app = application("held-shop", "held-shop", &sources, &automated, &[]);
     let mut files = Files::from([
         ("argocd-apps/shop.json".into(), app.to_string()),

@@ -404,7 +404,7 @@ async fn a_port_that_one_service_lacks_does_not_excuse_another(argo: &ArgoCd) {
 
 async fn a_service_returns_without_its_former_neighbour(argo: &ArgoCd) {
     let settings = config_map("settings", "1");
-let route = ingress(&[("web", 80)]);
+    let route = ingress(&[("web", 80)]);
     let mut shop = Shop::deployed(
         argo,
         "moved",

@@ -200,7 +200,7 @@ async fn play(
     site.git(&["tag", TAG]);
     site.deploy().await;
     let mut endings = Vec::new();
-let mut mistakes = Vec::new();
+    let mut mistakes = Vec::new();
     for _ in 0..breaks {
         assert!(
             site.becomes_healthy().await,
@@ -319,7 +319,7 @@ async fn the_default_fix_brings_back_all_that_worked() {
         .await;
     let (endings, mistakes): (Vec<_>, Vec<_>) = results.into_iter().unzip();
     let endings = endings.concat();
-let mistakes = mistakes.concat();
+    let mistakes = mistakes.concat();
     let mut counts = BTreeMap::<&str, usize>::new();
     endings
         .iter()

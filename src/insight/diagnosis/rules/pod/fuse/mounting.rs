@@ -51,7 +51,11 @@ pub(super) fn examine(
     } else if let Some(error) = error(&[causes::FUSE_MOUNT_POINT_MISSING]) {
         Some((causes::FUSE_MOUNT_POINT_MISSING, error, command()))
     } else {
-        let holder = if can_meet_dead_mount(pod, mount) { mount.holder } else { None };
+        let holder = if can_meet_dead_mount(pod, mount) {
+            mount.holder
+        } else {
+            None
+        };
         error(&OF_DEAD_MOUNT).zip(holder).map(|(error, holder)| {
             let propagation = fields::volume_mount(pod, mount.container, holder);
             (causes::FUSE_MOUNT_LEFT_BEHIND, error, propagation)
@@ -73,14 +77,10 @@ pub(super) fn examine(
     let mut facts = vec![("container", &*status.name)];
     facts.extend(mount.directory().map(|path| ("directory", path)));
     let values = Comparison::between(failure, setting);
-    cx.confirm(
-        values,
-        runbook,
-        &pod.reference(),
-        confidence::CERTAIN,
-        vec![],
-        &facts,
-    );
+    let finding = Finding::new(runbook, &pod.reference(), confidence::CERTAIN)
+        .facts(&facts)
+        .confirmed_by(values);
+    cx.report(finding);
 }
 
 /// Matches the error of fusermount, which rclone passes on as a notice before it fails.
@@ -100,7 +100,7 @@ fn match_helper_error(cx: &mut Context<'_>, pod: &Pod, status: &ContainerStatus)
 /// Quotes the clean exit of a container whose last command puts itself in the background.
 fn exit_as_daemon(pod: &Pod, mount: &FuseMount<'_>, status: &ContainerStatus) -> Option<Evidence> {
     let command = mount.command.as_ref()?;
-let end = status.last_termination()?;
+    let end = status.last_termination()?;
     let path = format!("{}.exitCode", log_tail::termination_path(status));
     (command.is_last && command.has_flag("--daemon") && end.exit_code == 0)
         .then(|| field(&pod.reference(), &path, "0"))

@@ -69,19 +69,16 @@ pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod) {
     } else {
         confidence::STRONG
     };
-    cx.report(
-        causes::DEAD_MOUNT_BLOCKS_DELETION,
-        &object,
-        level,
-        evidence,
-        &facts,
-    );
+    let finding = Finding::new(causes::DEAD_MOUNT_BLOCKS_DELETION, &object, level)
+        .evidence(evidence)
+        .facts(&facts);
+    cx.report(finding);
 }
 
 /// Follows a deleted PVC or namespace that waits for a pod to the mount that the pod waits for.
 pub(crate) fn behind_deletion(cx: &mut Context<'_>, found: &Finding) {
     let pods = &cx.inventory().pods;
-let key = &found.object.key;
+    let key = &found.object.key;
     let awaited: Vec<_> = match &*found.object.kind {
         "Pod" => pods.get(key).into_iter().collect(),
         "Namespace" => pods.in_namespace(&key.name).collect(),
@@ -111,7 +108,7 @@ fn awaits_only_volumes(cx: &Context<'_>, pod: &Pod) -> bool {
 
 fn path_on_node(pod: &Pod, mount: &FuseMount<'_>, volumes: &str) -> Option<String> {
     let holder = mount.holder?;
-let path = mount.path_in_volume()?;
+    let path = mount.path_in_volume()?;
     (mount.is_propagated() && fuse::is_empty_dir(&pod.spec, holder)).then(|| {
         format!(
             "{volumes}/kubernetes.io~empty-dir/{}/{}",

@@ -78,7 +78,7 @@ fn report<'a>(
     since: Mark,
 ) {
     let sidecar = &*mount.container.name;
-let reader = &*obstacle.reader.name;
+    let reader = &*obstacle.reader.name;
     cx.fail(
         format!("{reader} cannot use the mount of {sidecar}"),
         &obstacle.evidence.quote,
@@ -94,23 +94,23 @@ let reader = &*obstacle.reader.name;
     facts.extend(mount.directory().map(|path| ("directory", path)));
     facts.extend(mount.holder.map(|holder| ("volume", &*holder.volume)));
     let command = fields::command(pod, mount.container);
-    let values =
-        if obstacle.is_certain { Comparison::against(Some(&obstacle.evidence), &command) } else { None };
+    let values = if obstacle.is_certain {
+        Comparison::against(Some(&obstacle.evidence), &command)
+    } else {
+        None
+    };
     let evidence = vec![obstacle.evidence, command];
-    cx.confirm(
-        values,
-        obstacle.runbook,
-        &pod.reference(),
-        level,
-        evidence,
-        &facts,
-    );
+    let finding = Finding::new(obstacle.runbook, &pod.reference(), level)
+        .evidence(evidence)
+        .facts(&facts)
+        .confirmed_by(values);
+    cx.report(finding);
 }
 
 /// Returns the volume mount of a container that has the mount point, or else a directory below it.
 fn way_to<'a>(mount: &FuseMount<'_>, container: &'a Container) -> Option<&'a Mount> {
     let holder = mount.holder?;
-let path = mount.path_in_volume();
+    let path = mount.path_in_volume();
     let is_above = |own: &Mount| {
         path.as_ref().map_or(own.sub_path.is_empty(), |path| {
             path.starts_with(&*own.sub_path)
@@ -162,8 +162,10 @@ fn not_shared<'a>(pod: &Pod, mount: &FuseMount<'_>, app: &'a Container) -> Optio
 }
 
 fn not_sent<'a>(pod: &Pod, mount: &FuseMount<'a>, (reader, _): Reader<'a>) -> Option<Obstacle<'a>> {
-    if mount.is_propagated() { return None; }
-let holder = mount.holder?;
+    if mount.is_propagated() {
+        return None;
+    }
+    let holder = mount.holder?;
     Some(Obstacle {
         runbook: causes::FUSE_MOUNT_NOT_PROPAGATED,
         reader,
@@ -227,7 +229,7 @@ fn not_allowed<'a>(
     (reader, own): Reader<'a>,
 ) -> Option<Obstacle<'a>> {
     let sidecar = mount.container;
-let command = mount.command.as_ref()?;
+    let command = mount.command.as_ref()?;
     let user = |container: &Container| {
         container
             .security

@@ -8,7 +8,7 @@ use crate::{
     domain::{Kind, ProbeAction, Service, Text},
     insight::diagnosis::{
         causes, confidence,
-        engine::{comparison::Comparison, context::Context, signal::field},
+        engine::{comparison::Comparison, context::Context, findings::Finding, signal::field},
         logs::{call::Fault, error_text::has_word},
         lookup::{listeners, settings::Setting, similar},
         rules::{
@@ -54,7 +54,9 @@ pub(super) fn slow(call: &Call<'_>) -> Lead {
         name.contains("timeout")
             .then(|| (!name.contains("read"), setting))
     });
-    let setting = timeouts.min_by_key(|(is_other, _)| *is_other).map(|(_, setting)| setting);
+    let setting = timeouts
+        .min_by_key(|(is_other, _)| *is_other)
+        .map(|(_, setting)| setting);
     Lead::new(causes::ANSWER_TOO_SLOW, confidence::STRONG)
         .with_some("endpoint", call.target().map(|target| &target.at))
         .with_some("timeout", setting.map(|setting| setting.evidence().quote))
@@ -64,7 +66,7 @@ pub(super) fn slow(call: &Call<'_>) -> Lead {
 /// Returns the setting with the port of an address: often one beside that with its host.
 fn port_setting<'f>(failure: &'f Failure<'_>, target: &Target<'f>) -> Option<&'f Setting> {
     let port = target.at.port?.to_string();
-let host = target.setting;
+    let host = target.setting;
     let beside = host.and_then(|host| failure.settings.port_beside(host));
     let mut near = host.into_iter().chain(beside);
     let near = near.find(|setting| has_word(setting.text(), &port));
@@ -97,19 +99,24 @@ fn service_with_port<'a>(
     port: Option<i32>,
 ) -> Option<&'a Arc<Service>> {
     let pod = failure.pod;
-let services = &cx.inventory().services;
+    let services = &cx.inventory().services;
     let all = services.in_namespace(pod.meta.namespace());
-    let mut all = all.filter(|service| !callee::selects(service, pod) && ports::serves(service, port));
+    let mut all =
+        all.filter(|service| !callee::selects(service, pod) && ports::serves(service, port));
     let first = all.next()?;
     let is_only = all.all(|other| other.selector == first.selector);
-    if is_only { services.get(&first.meta.key) } else { None }
+    if is_only {
+        services.get(&first.meta.key)
+    } else {
+        None
+    }
 }
 
 /// Loopback reaches only the containers of the same pod.
 fn loopback(cx: &Context<'_>, failure: &Failure<'_>, target: &Target<'_>) -> Option<Lead> {
     let pod = failure.pod;
-let endpoint = &target.at;
-let setting = target.setting;
+    let endpoint = &target.at;
+    let setting = target.setting;
     let mut siblings = Vec::new();
     for container in pod.spec.all_containers() {
         let heard = listeners::of(cx, pod, container).into_iter();
@@ -142,13 +149,13 @@ let setting = target.setting;
         return Some(lead.checked(checked));
     }
     let wrong = endpoint.port?;
-let with_port = port_setting(failure, target);
+    let with_port = port_setting(failure, target);
     let corrections: Vec<_> = siblings
         .iter()
         .filter_map(|(_, (port, _))| with_port?.corrected(wrong, port))
         .collect();
-setting?;
-let (container, (port, shown)) = siblings.into_iter().next()?;
+    setting?;
+    let (container, (port, shown)) = siblings.into_iter().next()?;
     let lead = Lead::new(causes::LOOPBACK_WRONG_PORT, confidence::CONFIRMED)
         .changing(with_port)
         .correcting(corrections)
@@ -178,15 +185,16 @@ fn local_socket(cx: &Context<'_>, failure: &Failure<'_>) -> Option<Lead> {
 /// Reports a fixed IP address in the range of the cluster's Services or pods that none of them has.
 fn stale_ip(cx: &Context<'_>, failure: &Failure<'_>, target: &Target<'_>) -> Option<Lead> {
     let ip = target.at.ip()?;
-let setting = target.setting?;
-let pod = failure.pod;
+    let setting = target.setting?;
+    let pod = failure.pod;
     let service = service_with_port(cx, failure, target.at.port)?;
     let is_near = |other: &Text| {
         let other = other.parse::<Ipv4Addr>();
         other.is_ok_and(|other| other.octets()[..2] == ip.octets()[..2])
     };
     let mut pods = cx.inventory().pods.in_namespace(pod.meta.namespace());
-    if !is_near(&service.cluster_ip) && !is_near(&pod.ip) || pods.any(|other| other.ip == target.at.host)
+    if !is_near(&service.cluster_ip) && !is_near(&pod.ip)
+        || pods.any(|other| other.ip == target.at.host)
     {
         return None;
     }
@@ -221,14 +229,18 @@ fn more_than_host(failure: &Failure<'_>) -> Option<Lead> {
 /// Explains why a name has no DNS record. Returns `None` if it should have one.
 pub(super) fn unknown_name(cx: &Context<'_>, call: &Call<'_>, target: &Target<'_>) -> Option<Lead> {
     let host = &*target.at.host;
-let setting = target.setting;
+    let setting = target.setting;
     if let Some(lead) = pod_name(cx, target) {
         return Some(lead);
     }
-    let service = if target.key.is_some() { target.service.as_ref() } else { None };
+    let service = if target.key.is_some() {
+        target.service.as_ref()
+    } else {
+        None
+    };
     if let Some(alias) = service.filter(|service| !service.external_name.is_empty()) {
         let object = alias.reference();
-let name = &*alias.external_name;
+        let name = &*alias.external_name;
         let lead = Lead::new(causes::SERVICE_NOT_FOUND, confidence::STRONG)
             .with("host", name)
             .with("setting", format!("spec.externalName of Service {host}"))
@@ -262,8 +274,8 @@ let name = &*alias.external_name;
 /// The pod of a StatefulSet has a DNS record only under the headless Service in its `serviceName`.
 fn pod_name(cx: &Context<'_>, target: &Target<'_>) -> Option<Lead> {
     let host = &target.at.host;
-let key = target.key.as_ref()?;
-let inventory = cx.inventory();
+    let key = target.key.as_ref()?;
+    let inventory = cx.inventory();
     let pod = host.split('.').next().filter(|pod| *key.name != **pod)?;
     let set = addresses::stateful_set_of(pod, inventory, &key.namespace)?;
     let is_headless = |service: &&Arc<Service>| service.cluster_ip == "None";
@@ -271,10 +283,14 @@ let inventory = cx.inventory();
     let declared = field(&set.reference(), "spec.serviceName", &*set.service);
     if governing.filter(is_headless).is_some() {
         let called = format!(".{}", key.name);
-let meant = format!(".{}", set.service);
+        let meant = format!(".{}", set.service);
         let lead = Lead::new(causes::SERVICE_NOT_FOUND, confidence::STRONG)
             .changing(target.setting)
-            .correcting(target.setting.and_then(|setting| setting.corrected(&called, &meant)))
+            .correcting(
+                target
+                    .setting
+                    .and_then(|setting| setting.corrected(&called, &meant)),
+            )
             .with("host", host)
             .with("hint", format!("; did you mean {pod}{meant}?"));
         return (called != meant).then(|| lead.quoting([declared]));
@@ -287,7 +303,10 @@ let meant = format!(".{}", set.service);
     let lead = Lead::new(causes::STATEFULSET_SERVICE_NAME, confidence::CERTAIN)
         .with("host", host)
         .with("set", set.meta.name())
-        .with_some("governing", Some(&set.service).filter(|name| !name.is_empty()))
+        .with_some(
+            "governing",
+            Some(&set.service).filter(|name| !name.is_empty()),
+        )
         .with_some("headless", headless.map(|service| service.meta.name()))
         .quoting([declared].into_iter().chain(shown));
     Some(lead.in_object(set.reference()))
@@ -298,10 +317,10 @@ let meant = format!(".{}", set.service);
 /// the first counts.
 pub(super) fn intended(cx: &Context<'_>, call: &Call<'_>, target: &Target<'_>) -> Option<String> {
     let host = &target.at.host;
-let port = target.at.port;
-let pod = call.failure.pod;
+    let port = target.at.port;
+    let pod = call.failure.pod;
     let name = host.split('.').next()?;
-let services = &cx.inventory().services;
+    let services = &cx.inventory().services;
     let has_error = call.tie != Tie::Declared;
     let used = addresses::in_spec(&pod.spec);
     let alike = services.in_namespace(pod.meta.namespace()).find(|service| {
@@ -313,19 +332,25 @@ let services = &cx.inventory().services;
         (has_error || is_free) && (similar::is_typo(name, other) || is_longer)
     });
     if let Some(Service { meta, .. }) = alike.map(|service| &**service) {
-        return Some(if host.contains('.') {format!("{}, in namespace {}", meta.name(), meta.namespace())} else {meta.name().to_string()});
+        return Some(if host.contains('.') {
+            format!("{}, in namespace {}", meta.name(), meta.namespace())
+        } else {
+            meta.name().to_string()
+        });
     }
     if !has_error {
         return None;
     }
-    let named = services.iter().filter(|service| service.meta.name() == name);
+    let named = services
+        .iter()
+        .filter(|service| service.meta.name() == name);
     if let [only] = named.take(2).collect::<Vec<_>>()[..] {
         let namespace = only.meta.namespace();
         return Some(format!("{name}.{namespace}, in namespace {namespace}"));
     }
-target.key.as_ref()?;
-let by_port = service_with_port(cx, call.failure, port)?;
-Some(by_port.meta.name().to_string())
+    target.key.as_ref()?;
+    let by_port = service_with_port(cx, call.failure, port)?;
+    Some(by_port.meta.name().to_string())
 }
 
 /// If a workload has the name that was called, the address is right and its Service is missing.
@@ -334,7 +359,7 @@ pub(super) fn lacks_service(cx: &mut Context<'_>, call: &Call<'_>, target: &Targ
     if !target.is_absent {
         return false;
     }
-let Some(key) = target.key.as_ref() else {
+    let Some(key) = target.key.as_ref() else {
         return false;
     };
     let index = cx.index(&key.namespace);
@@ -350,11 +375,14 @@ let Some(key) = target.key.as_ref() else {
         return false;
     }
     let object = backend.reference();
-let services = &cx.inventory().services;
+    let services = &cx.inventory().services;
     let service = cx.look_up(Kind::Service, services, key);
     let values = Comparison::absent(call.failure.signal.evidence(), &service);
     let cause = causes::SERVICE_MISSING;
-    cx.confirm(values, cause, &object, confidence::CONFIRMED, evidence, &[]);
+    let finding = Finding::new(cause, &object, confidence::CONFIRMED)
+        .evidence(evidence)
+        .confirmed_by(values);
+    cx.report(finding);
     true
 }
 
@@ -362,7 +390,7 @@ let services = &cx.inventory().services;
 fn wrong_scheme(call: &Call<'_>) -> Option<Lead> {
     let mut all = call.targets.iter().filter_map(|target| {
         let setting = target.setting?;
-let host = &target.at.host;
+        let host = &target.at.host;
         let is_bare = setting.variable().is_some() && !setting.text().contains("://");
         let (runbook, correction) = match call.fault {
             Fault::NotTls => (
@@ -371,15 +399,18 @@ let host = &target.at.host;
             ),
             _ => (
                 causes::URL_WITHOUT_SCHEME,
-                if is_bare { setting
-                    .corrected(host, format!("http://{host}")) } else { None },
+                if is_bare {
+                    setting.corrected(host, format!("http://{host}"))
+                } else {
+                    None
+                },
             ),
         };
         let lead = Lead::new(runbook, confidence::STRONG).with("endpoint", &target.at);
         Some(lead.changing(Some(setting)).correcting([correction?]))
     });
     let only = all.next()?;
-all.next().is_none().then_some(only)
+    all.next().is_none().then_some(only)
 }
 
 /// A request that names the pod's own IP address as its host comes from a probe.
@@ -391,7 +422,7 @@ fn rejects_probe(failure: &Failure<'_>) -> Option<Lead> {
         "trusted domain",
     ];
     let error = &failure.error;
-let ip = &failure.pod.ip;
+    let ip = &failure.pod.ip;
     let mut probes = ports::probes(failure.container);
     let (name, _) = probes.find(|(_, probe)| matches!(probe.action, ProbeAction::Http(..)))?;
     (error.has(&ABOUT_HOST) && has_word(&error.text, ip)).then(|| {

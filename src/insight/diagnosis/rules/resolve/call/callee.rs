@@ -57,9 +57,11 @@ impl<'f> Target<'f> {
         setting: Option<&'f Setting>,
     ) -> Self {
         let inventory = cx.inventory();
-let namespace = pod.meta.namespace();
+        let namespace = pod.meta.namespace();
         let mut key = addresses::service_of(&at.host, inventory, namespace);
-        if key.is_some() && is_local(cx, pod, &at) { key = None; }
+        if key.is_some() && is_local(cx, pod, &at) {
+            key = None;
+        }
         let look_up = |key| inventory.look_up(Kind::Service, &inventory.services, key);
         Self {
             is_absent: key.as_ref().is_some_and(|key| look_up(key).is_absent()),
@@ -177,7 +179,10 @@ pub(super) fn is_local(cx: &Context<'_>, pod: &Pod, at: &Endpoint) -> bool {
 
 /// Whether the pod may have an address in a setting that was not read.
 fn hides_address(failure: &Failure<'_>) -> bool {
-    let unread = failure.settings.iter().filter(|setting| setting.text.is_none());
+    let unread = failure
+        .settings
+        .iter()
+        .filter(|setting| setting.text.is_none());
     let mut names = unread.filter_map(Setting::variable);
     let is_address = |name: &str| ["HOST", "URL", "URI"].iter().any(|end| name.ends_with(end));
     !failure.settings.unread.is_empty() || names.any(is_address)
@@ -186,7 +191,7 @@ fn hides_address(failure: &Failure<'_>) -> bool {
 /// Returns the addresses in a container's settings that it may connect to.
 pub(super) fn configured<'f>(cx: &Context<'_>, failure: &'f Failure<'f>) -> Vec<Target<'f>> {
     let pod = failure.pod;
-let settings = failure.settings;
+    let settings = failure.settings;
     let bare = settings.iter().filter_map(|setting| {
         let host = setting.variable().map(|_| setting.text().to_owned())?;
         cx.inventory().services.find(pod.meta.namespace(), &host)?;
@@ -200,7 +205,11 @@ let settings = failure.settings;
         };
         if is_destination && at.host != "0.0.0.0" {
             let target = Target::new(cx, pod, at, Some(setting));
-let is_own_name = target.at.port.is_none() && target.service.as_ref().is_some_and(|own| **own.meta.name() == *target.at.host && selects(own, pod));
+            let is_own_name = target.at.port.is_none()
+                && target
+                    .service
+                    .as_ref()
+                    .is_some_and(|own| **own.meta.name() == *target.at.host && selects(own, pod));
             if !is_own_name && !all.iter().any(|other| other.is_same(&target)) {
                 all.push(target);
             }
@@ -220,7 +229,11 @@ fn named<'f>(
     let with_setting = |at: Endpoint| {
         let mut target = Target::new(cx, pod, at, None);
         let same = configured.iter().find(|other| other.is_same(&target));
-        let by_word = if target.at.is_loopback() { None } else { failure.settings.containing(&target.at.host).next() };
+        let by_word = if target.at.is_loopback() {
+            None
+        } else {
+            failure.settings.containing(&target.at.host).next()
+        };
         target.setting = same.and_then(|same| same.setting).or(by_word);
         target.at.port = target.at.port.or(same.and_then(|same| same.at.port));
         target
@@ -231,8 +244,12 @@ fn named<'f>(
         target.service.is_some() || configured.iter().any(|other| other.is_same(target))
     };
     // What follows in a proxy's error describes its own client.
-    let text = if error.is_own_answer { None } else { failure.error.text.split(", client: ").next() };
-let words = hostnames::words(text.unwrap_or_default());
+    let text = if error.is_own_answer {
+        None
+    } else {
+        failure.error.text.split(", client: ").next()
+    };
+    let words = hostnames::words(text.unwrap_or_default());
     let is_host = |word: &&str| {
         let service = cx.inventory().services.find(pod.meta.namespace(), word);
         let is_other = service.is_some_and(|service| word.len() > 2 && !selects(service, pod));
@@ -249,7 +266,11 @@ let words = hostnames::words(text.unwrap_or_default());
         .iter()
         .find(is_set_up)
         .or_else(|| addresses.iter().find(has_domain));
-    let doubtful = if error.fault.is_lookup() { addresses.first() } else { None };
+    let doubtful = if error.fault.is_lookup() {
+        addresses.first()
+    } else {
+        None
+    };
     sure.cloned()
         .into_iter()
         .chain(by_word)
@@ -271,7 +292,9 @@ fn only_unavailable<'f>(cx: &Context<'_>, pod: &Pod, port: Option<i32>) -> Optio
             had_pods && !selects(service, pod) && ports::serves(service, port)
         });
     let only = down.next()?;
-if down.next().is_some() { return None; }
+    if down.next().is_some() {
+        return None;
+    }
     let host = only.meta.name().to_string();
     Some(Target::new(cx, pod, Endpoint { host, port }, None))
 }

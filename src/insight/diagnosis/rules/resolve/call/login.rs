@@ -46,7 +46,7 @@ pub(super) fn examine(cx: &mut Context<'_>, call: &Call<'_>) -> bool {
 
 fn compare(cx: &Context<'_>, call: &Call<'_>) -> Option<Lead> {
     let failure = call.failure;
-let service = call.server()?;
+    let service = call.server()?;
     let pods = workloads::pods_behind(cx, &service.meta.key);
     let pod = pods
         .first()
@@ -58,11 +58,10 @@ let service = call.server()?;
         settings: &settings,
     };
     let is_unknown = call.fault == Fault::UnknownLogin;
-    let lead = other_name(failure, &server, is_unknown)
-        .or_else(|| {
-let lead = passwords(cx, call, &server, service)?;
-(!is_unknown).then_some(lead)
-})?;
+    let lead = other_name(failure, &server, is_unknown).or_else(|| {
+        let lead = passwords(cx, call, &server, service)?;
+        (!is_unknown).then_some(lead)
+    })?;
     let name = cx.inventory().workload_of(&pod.reference()).key.name;
     Some(lead.with("server_name", name))
 }
@@ -95,7 +94,11 @@ fn other_name(failure: &Failure<'_>, server: &Side<'_>, is_unknown: bool) -> Opt
         .find(has_role)
         .or_else(|| own.next());
     // A server may have more users than its variables name.
-    let confidence = if is_unknown {confidence::CONFIRMED} else {confidence::STRONG};
+    let confidence = if is_unknown {
+        confidence::CONFIRMED
+    } else {
+        confidence::STRONG
+    };
     let variable = own.filter(|own| own.text() == used);
     let correction = variable.and_then(|own| own.corrected(used, expected));
     let is_open = !similar::is_typo(used, expected);
@@ -132,12 +135,18 @@ fn passwords(
     let own = client.password(service);
     if call.fault == Fault::NoPassword || own.is_none() && client.settings.unread.is_empty() {
         let lead = Lead::new(causes::LOGIN_WITHOUT_PASSWORD, confidence::STRONG);
-let lead = with_server(lead.naming(own));
-return (theirs.is_some() || own.is_some()).then_some(lead);
+        let lead = with_server(lead.naming(own));
+        return (theirs.is_some() || own.is_some()).then_some(lead);
     }
     let own = own?;
     let is_same_key = own.holder().is_some() && own.holder() == theirs.and_then(Setting::holder);
-    let are_equal = theirs.and_then(|theirs| if is_same_key {Some(true)} else {client.value(cx, own)?.equals(&server.value(cx, theirs)?)});
+    let are_equal = theirs.and_then(|theirs| {
+        if is_same_key {
+            Some(true)
+        } else {
+            client.value(cx, own)?.equals(&server.value(cx, theirs)?)
+        }
+    });
     let has_newline =
         matches!(client.value(cx, own), Some(Value::Secret(value)) if value.ends_with_newline);
     let lead = match are_equal {
@@ -204,8 +213,10 @@ impl<'s> Side<'s> {
 
     fn value(&self, cx: &Context<'s>, setting: &Setting) -> Option<Value<'s>> {
         if let Some((object, key)) = setting.holder() {
-if object.kind != "Secret" { return None; }
-let data = cx.inventory().secret_data(&object.key).found()?;
+            if object.kind != "Secret" {
+                return None;
+            }
+            let data = cx.inventory().secret_data(&object.key).found()?;
             return data.values.get(key)?.as_ref().map(Value::Secret);
         }
         let name = setting.variable()?;

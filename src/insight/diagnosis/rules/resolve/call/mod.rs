@@ -19,7 +19,11 @@ use crate::{
     domain::{Pod, Service},
     insight::diagnosis::{
         causes, confidence,
-        engine::{context::Context, findings::Mark, signal::Signal},
+        engine::{
+            context::Context,
+            findings::{Finding, Mark},
+            signal::Signal,
+        },
         logs::call::Fault,
         lookup::settings::{Setting, Settings},
         rules::{
@@ -112,8 +116,10 @@ pub(super) fn address_of<'f>(
 ) -> Option<(String, Option<&'f Setting>)> {
     let call = Call::of(cx, failure);
     let is_about_address = call.is_certain() && call.fault != Fault::SchemaMissing;
-    if !is_about_address { return None; }
-let target = call.target()?;
+    if !is_about_address {
+        return None;
+    }
+    let target = call.target()?;
     Some((target.at.to_string(), target.setting))
 }
 
@@ -154,7 +160,7 @@ fn wrong_address(
 
 fn unresolved(cx: &mut Context<'_>, call: &Call<'_>) -> bool {
     let pod = call.failure.pod;
-let signal = call.failure.signal;
+    let signal = call.failure.signal;
     let target = call.target();
     let host = target.map_or("", |target| &target.at.host);
     let service = target.and_then(|target| target.service.as_deref());
@@ -179,6 +185,9 @@ let signal = call.failure.signal;
     };
     let facts = Vec::from_iter((call.tie == Tie::Named).then_some(("host", host)));
     let evidence = vec![signal.evidence()];
-    cx.report(cause, &pod.reference(), confidence, evidence, &facts);
+    let finding = Finding::new(cause, &pod.reference(), confidence)
+        .evidence(evidence)
+        .facts(&facts);
+    cx.report(finding);
     false
 }

@@ -54,10 +54,10 @@ pub(super) fn any_down(cx: &mut Context<'_>, call: &Call<'_>) -> bool {
 
 fn is_down(cx: &mut Context<'_>, call: &Call<'_>, service: &Service, port: Option<i32>) -> bool {
     let client = call.failure.pod;
-let line = call.failure.signal.evidence();
+    let line = call.failure.signal.evidence();
     let object = service.reference();
-let key = &service.meta.key;
-let before = cx.findings.mark();
+    let key = &service.meta.key;
+    let before = cx.findings.mark();
     if service.selector.is_empty() || !cx.is_read(Kind::Pod, &key.namespace) {
         return false;
     }
@@ -75,19 +75,17 @@ let before = cx.findings.mark();
         ready > 0,
         &state,
     );
-    if let Some(since) = recovery(call, &backends) && call.server().is_some() {
+    if let Some(since) = recovery(call, &backends)
+        && call.server().is_some()
+    {
         let cause = causes::DEPENDENCY_IS_BACK;
-let facts = [("service", &*key.name)];
+        let facts = [("service", &*key.name)];
         let values = Comparison::between(line, since);
-let own = client.reference();
-        cx.confirm(
-            values,
-            cause,
-            &own,
-            confidence::CONFIRMED,
-            Vec::new(),
-            &facts,
-        );
+        let own = client.reference();
+        let finding = Finding::new(cause, &own, confidence::CONFIRMED)
+            .facts(&facts)
+            .confirmed_by(values);
+        cx.report(finding);
         return true;
     }
     cx.descend(&object, |cx| {
@@ -101,7 +99,13 @@ let own = client.reference();
     // A pod that is not ready gets no traffic, unless a headless Service names it. One that is
     // ready between its restarts does.
     let may_be_called = ready == 0 || service.cluster_ip == "None" && call.tie == Tie::Named;
-    let suspects = backends.iter().filter(|pod| if pod.is_ready() {stage(cx, pod) == Stage::Running} else {may_be_called});
+    let suspects = backends.iter().filter(|pod| {
+        if pod.is_ready() {
+            stage(cx, pod) == Stage::Running
+        } else {
+            may_be_called
+        }
+    });
     let mut objects = Vec::new();
     for backend in suspects.take(MAX_PODS).collect::<Vec<_>>() {
         objects.push(backend.reference());
@@ -111,23 +115,34 @@ let own = client.reference();
     }
     let owners = workloads::backing_workloads(cx, service).into_iter();
     if backends.is_empty() {
-for owner in owners {
-        objects.push(owner.reference());
-        cx.descend(&owner.reference(), |cx| match owner.desired {
-            0 => {
-                selector::report_stopped(cx, service, &owner, vec![line.clone()], call.confidence())
-            }
-            _ => _ = workload::examine(cx, &owner),
-        });
+        for owner in owners {
+            objects.push(owner.reference());
+            cx.descend(&owner.reference(), |cx| match owner.desired {
+                0 => selector::report_stopped(
+                    cx,
+                    service,
+                    &owner,
+                    vec![line.clone()],
+                    call.confidence(),
+                ),
+                _ => _ = workload::examine(cx, &owner),
+            });
+        }
     }
-}
     let is_explained = explain(cx, call, &objects, before);
     if ready == 0 {
         let values = Comparison::between(line, field(&object, "endpoints", state));
-        let confidence = if is_explained {confidence::GUESS} else {call.confidence().min(confidence::CONFIRMED)};
+        let confidence = if is_explained {
+            confidence::GUESS
+        } else {
+            call.confidence().min(confidence::CONFIRMED)
+        };
         let cause = causes::DEPENDENCY_REFUSED;
-let facts = [("service", &*key.name)];
-        cx.confirm(values, cause, &object, confidence, Vec::new(), &facts);
+        let facts = [("service", &*key.name)];
+        let finding = Finding::new(cause, &object, confidence)
+            .facts(&facts)
+            .confirmed_by(values);
+        cx.report(finding);
     }
     is_explained || ready == 0
 }
@@ -136,10 +151,10 @@ let facts = [("service", &*key.name)];
 fn recovery(call: &Call<'_>, backends: &[Arc<Pod>]) -> Option<Evidence> {
     let status = call.failure.pod.status_of(&call.failure.container.name)?;
     let is_running = matches!(status.state, ContainerState::Running(_));
-    if is_running { return None; }
-let ended = status
-        .last_termination()?
-        .finished?;
+    if is_running {
+        return None;
+    }
+    let ended = status.last_termination()?.finished?;
     let ready = backends.iter().filter(|pod| pod.is_ready()).map(|pod| {
         let condition = pod.conditions.as_slice().condition("Ready");
         (condition.and_then(|ready| ready.since.time()), pod)
@@ -158,7 +173,7 @@ pub(super) fn explain(
     before: Mark,
 ) -> bool {
     let client = call.failure.pod.reference();
-let signal = call.failure.signal;
+    let signal = call.failure.signal;
     let is_about = |found: &&Finding| {
         let mut objects = objects.iter();
         found.cause != causes::DEPENDENCY_REFUSED
@@ -191,9 +206,13 @@ let signal = call.failure.signal;
 /// Reports a client that cannot reach a Service although its pods are ready.
 pub(super) fn reachable(cx: &mut Context<'_>, call: &Call<'_>) -> bool {
     let client = call.failure.pod.reference();
-let signal = call.failure.signal;
-let Some(service) = call.server() else { return false; };
-if call.tie != Tie::Named || ready_pods(cx, call, service).is_empty() { return false; }
+    let signal = call.failure.signal;
+    let Some(service) = call.server() else {
+        return false;
+    };
+    if call.tie != Tie::Named || ready_pods(cx, call, service).is_empty() {
+        return false;
+    }
     // An error that a runbook knows is the server's answer.
     let is_answer = cx
         .findings
@@ -205,9 +224,12 @@ if call.tie != Tie::Named || ready_pods(cx, call, service).is_empty() { return f
     let ports = ports::format_service_ports(service);
     let served = field(&service.reference(), "spec.ports[].port", &ports);
     let cause = causes::DEPENDENCY_UNREACHABLE;
-let evidence = vec![signal.evidence(), served];
+    let evidence = vec![signal.evidence(), served];
     let facts = [("host", &**service.meta.name()), ("ports", &*ports)];
-    cx.report(cause, &client, confidence::SUPPORTED, evidence, &facts);
+    let finding = Finding::new(cause, &client, confidence::SUPPORTED)
+        .evidence(evidence)
+        .facts(&facts);
+    cx.report(finding);
     false
 }
 
@@ -221,7 +243,9 @@ pub(super) fn ready_pods(
     pods.retain(|pod| pod.is_ready() && pod.meta.key != call.failure.pod.meta.key);
     pods.compact_sort_by_cached_key(|pod| !repeated_errors::keeps_failing(cx, pod));
     pods.truncate(MAX_PODS);
-    if call.is_certain() && let Some(pod) = pods.first() {
+    if call.is_certain()
+        && let Some(pod) = pods.first()
+    {
         for container in &pod.spec.containers {
             cx.request_log(pod, &container.name);
         }
@@ -240,27 +264,38 @@ pub(super) fn answered(cx: &mut Context<'_>, call: &Call<'_>) -> bool {
     if Wording::of(&signal.text).has(Sense::Rejection) && call.status.is_none() {
         return false;
     }
-    let server = if call.is_certain() { call.server() } else { None };
+    let server = if call.is_certain() {
+        call.server()
+    } else {
+        None
+    };
     let confidence = match call.fault {
         Fault::ReadOnlyServer => confidence::STRONG,
         _ => confidence::POSSIBLE,
     };
     let before = cx.findings.mark();
-    let is_mixed = server.is_some_and(|server| selector::selects_others(cx, server, signal, confidence));
+    let is_mixed =
+        server.is_some_and(|server| selector::selects_others(cx, server, signal, confidence));
     if is_mixed && cx.has_root_cause_since(before, confidence::STRONG) {
         return explain(cx, call, &[], before);
     }
     for service in call.services() {
         for pod in ready_pods(cx, call, service) {
             let object = pod.reference();
-let before = cx.findings.mark();
+            let before = cx.findings.mark();
             let logs = repeated_errors::running_logs(cx, &pod);
             let mut failures = logs.iter().flat_map(|log| log.failures(cx));
             let is_failing = failures.any(|own| accounts_for(call, own));
             drop(failures);
             let has_answered = call.status.is_some() || matches!(call.fault, Fault::Limit(_));
             if is_failing || has_answered && server.is_some() {
-                cx.descend(&object, |cx| if is_failing {_ = recurring_errors::examine(cx, &pod)} else {last_errors(cx, call, &pod)});
+                cx.descend(&object, |cx| {
+                    if is_failing {
+                        _ = recurring_errors::examine(cx, &pod)
+                    } else {
+                        last_errors(cx, call, &pod)
+                    }
+                });
                 if explain(cx, call, &[object], before) {
                     return true;
                 }
@@ -278,7 +313,7 @@ fn accounts_for(call: &Call<'_>, own: &Repeated) -> bool {
         words.map(str::to_owned).collect()
     };
     let theirs = words(&own.entry.message());
-let ours = words(&call.failure.signal.text);
+    let ours = words(&call.failure.signal.text);
     let is_shared = |run: &[String]| ours.windows(SHARED_WORDS).any(|same| same == run);
     match call.status {
         Some(500..) => own.course.template.is_request || call.tie == Tie::Named,
@@ -303,7 +338,9 @@ fn last_errors(cx: &mut Context<'_>, call: &Call<'_>, server: &Pod) {
         }
         let has_sent = |line: &String| line.contains(&format!(" {status} "));
         let repeated = errors.iter().find(|entry| entry.count >= MIN_REPEATS);
-        if let Some(entry) = repeated && log.digest.tail.iter().any(has_sent) {
+        if let Some(entry) = repeated
+            && log.digest.tail.iter().any(has_sent)
+        {
             let facts = [
                 ("container", &*log.key.container),
                 ("client", &*client.key.name),
@@ -311,13 +348,11 @@ fn last_errors(cx: &mut Context<'_>, call: &Call<'_>, server: &Pod) {
                 ("error", &*entry.message()),
             ];
             let cause = causes::SERVER_ANSWERS_ERROR;
-let evidence = vec![signal(entry).evidence()];
+            let evidence = vec![signal(entry).evidence()];
             return cx.report(
-                cause,
-                &server.reference(),
-                confidence::POSSIBLE,
-                evidence,
-                &facts,
+                Finding::new(cause, &server.reference(), confidence::POSSIBLE)
+                    .evidence(evidence)
+                    .facts(&facts),
             );
         }
     }

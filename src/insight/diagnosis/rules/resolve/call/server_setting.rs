@@ -51,7 +51,7 @@ const fn describe(limit: Limit) -> (&'static str, &'static [&'static str]) {
 pub(super) fn limit(cx: &mut Context<'_>, call: &Call<'_>, limit: Limit) -> bool {
     let (runbook, names) = describe(limit);
     let pod = call.failure.pod;
-let signal = call.failure.signal;
+    let signal = call.failure.signal;
     let sets_it = |setting: &&Setting| {
         let text = similar::letters(setting.variable().unwrap_or(setting.text()));
         names.iter().any(|name| text.contains(name))
@@ -67,7 +67,11 @@ let signal = call.failure.signal;
     let may_have_it =
         own.any(|setting| sets_it(&setting)) || limit == Limit::Disk && pod.claims().count() > 0;
     let is_own = may_have_it && call.tie != Tie::Named && call.status.is_none();
-    let only = if call.server().is_some() { servers.first() } else { None };
+    let only = if call.server().is_some() {
+        servers.first()
+    } else {
+        None
+    };
     let assumed = is_own.then_some(pod).or(only.map(|pod| &**pod));
     let Some(server) = shown.as_deref().or(assumed) else {
         return false;
@@ -91,7 +95,10 @@ let signal = call.failure.signal;
     };
     let lead = Lead::new(runbook, confidence::STRONG)
         .quoting(line.into_iter().chain([signal.evidence()]))
-        .with_some("value", setting.as_ref().map(|setting| setting.evidence().quote))
+        .with_some(
+            "value",
+            setting.as_ref().map(|setting| setting.evidence().quote),
+        )
         .changing(setting.as_ref());
     let before = cx.findings.mark();
     resolve::conclude(cx, server, container, lead, None);
@@ -114,7 +121,7 @@ fn witness(
     is_same: impl Fn(&str) -> bool,
 ) -> Option<(Arc<Pod>, Evidence)> {
     let inventory = cx.inventory();
-let namespace = call.failure.pod.meta.namespace();
+    let namespace = call.failure.pod.meta.namespace();
     if call.tie == Tie::Named {
         return None;
     }
@@ -159,7 +166,7 @@ pub(super) fn certificate(cx: &mut Context<'_>, call: &Call<'_>) -> bool {
 /// Returns the Secret with the certificate of the server, and the field that refers to it.
 fn served_secret(cx: &Context<'_>, call: &Call<'_>) -> Option<(ObjectRef, Evidence)> {
     let host = &call.target()?.at.host;
-let service = call.server()?;
+    let service = call.server()?;
     let namespace = service.meta.namespace();
     let secret = |name: &str| Kind::Secret.at(&Key::new(namespace, name));
     let mut ingresses = cx.inventory().ingresses.in_namespace(namespace);
@@ -186,6 +193,8 @@ let service = call.server()?;
             is_certificate.then(|| (secret(&source.name), mounted.evidence()))
         });
         let (first, evidence) = secrets.next()?;
-        secrets.all(|(other, _)| other == first).then_some((first, evidence))
+        secrets
+            .all(|(other, _)| other == first)
+            .then_some((first, evidence))
     })
 }

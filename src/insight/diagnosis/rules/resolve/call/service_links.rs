@@ -14,13 +14,13 @@ const BAD_VALUE: [&str; 9] = [
 /// Finds the Service whose injected variable or value appears in an error about a bad value.
 pub(super) fn injected(cx: &Context<'_>, failure: &Failure<'_>) -> Option<Lead> {
     let text = &failure.error.text;
-let namespace = failure.pod.meta.namespace();
+    let namespace = failure.pod.meta.namespace();
     if failure.pod.spec.disables_service_links || !failure.error.has(&BAD_VALUE) {
         return None;
     }
     let by_value = || {
-    let (_, address) = text.split_once("tcp://")?;
-    cx.service_at(address.split(':').next()?)
+        let (_, address) = text.split_once("tcp://")?;
+        cx.service_at(address.split(':').next()?)
     };
     let service = by_value().or_else(|| {
         let variable = placeholders::variable(text)?.to_lowercase();
@@ -28,7 +28,7 @@ let namespace = failure.pod.meta.namespace();
         cx.inventory().services.find(namespace, &name).cloned()
     })?;
     let name = service.meta.name();
-let ip = &service.cluster_ip;
+    let ip = &service.cluster_ip;
     let variable = format!("{}_PORT", name.to_uppercase().replace('-', "_"));
     let value = format!("{variable}=tcp://{ip}:{}", service.ports.first()?.port);
     let is_injected = service.meta.namespace() == namespace

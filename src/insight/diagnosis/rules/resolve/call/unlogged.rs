@@ -9,7 +9,11 @@ use crate::{
     domain::{Conditions, ContainerStatus, Kind, Lookup, Pod, Service},
     insight::diagnosis::{
         causes, confidence,
-        engine::{context::Context, findings::Mark, signal::Signal},
+        engine::{
+            context::Context,
+            findings::{Finding, Mark},
+            signal::Signal,
+        },
         logs::{call::Fault, digest::Entry},
         lookup::{
             hostnames, log_tail,
@@ -39,7 +43,7 @@ pub(crate) fn declared(cx: &mut Context<'_>, pod: &Pod) -> bool {
         let Some(key) = address.service(cx.inventory(), pod.meta.namespace()) else {
             continue;
         };
-if callee::is_local(cx, pod, &address.endpoint()) {
+        if callee::is_local(cx, pod, &address.endpoint()) {
             continue;
         }
         let is_required = !address.is_optional();
@@ -79,13 +83,13 @@ fn doubtful(cx: &mut Context<'_>, pod: &Pod, address: &Address) -> Option<bool> 
     });
     let tie = error.as_ref().map_or(Tie::Declared, |_| Tie::Named);
     let object = pod.reference();
-let text = address.endpoint().to_string();
+    let text = address.endpoint().to_string();
     let signal = error.unwrap_or_else(|| Signal::field(&object, "field", &address.path(), text));
     let failure = Failure::new(pod, container, &settings, &signal);
     let call = unlogged(&failure, vec![target.clone()], tie);
     let Some(lead) = address::check(cx, &call, &target) else {
         let service = target.service.as_ref()?;
-let sure = call.confidence();
+        let sure = call.confidence();
         return Some(
             dns::is_bypassed(cx, pod, &address.host, signal.evidence(), sure)
                 || network_policy::blocks(cx, pod, service, address.port, signal.evidence(), sure),
@@ -98,12 +102,10 @@ let sure = call.confidence();
         target.is_absent && tie == Tie::Declared && address::intended(cx, &call, &target).is_none();
     if is_unused || address.is_optional() {
         let facts = lead.facts.iter().map(|(name, value)| (&**name, &**value));
-        cx.note(
-            lead.runbook,
-            &object,
-            lead.evidence,
-            &facts.collect::<Vec<_>>(),
-        );
+        let finding = Finding::note(lead.runbook, &object)
+            .evidence(lead.evidence)
+            .facts(&facts.collect::<Vec<_>>());
+        cx.report(finding);
         return Some(false);
     }
     Some(call.conclude(cx, lead))
@@ -147,18 +149,22 @@ pub(crate) fn awaited(cx: &mut Context<'_>, pod: &Pod, status: &ContainerStatus)
     {
         return;
     }
-let signal = match line {
-Some(line) if is_init => line,
-_ => {
-let path = format!("status.containerStatuses[{}].ready", status.name);
-Signal::field(&pod.reference(), "field", &path, "false")
-}
-};
+    let signal = match line {
+        Some(line) if is_init => line,
+        _ => {
+            let path = format!("status.containerStatuses[{}].ready", status.name);
+            Signal::field(&pod.reference(), "field", &path, "false")
+        }
+    };
     let settings = Settings::of(cx, pod, container);
     let failure = Failure::new(pod, container, &settings, &signal);
     let mut targets = callee::configured(cx, &failure);
     if !is_init {
-        let is_down = |own: &Service| service::live_pods(cx, own).iter().all(|pod| !pod.is_ready());
+        let is_down = |own: &Service| {
+            service::live_pods(cx, own)
+                .iter()
+                .all(|pod| !pod.is_ready())
+        };
         targets.retain(|target| target.service.as_deref().is_some_and(is_down));
         server::any_down(cx, &unlogged(&failure, targets, Tie::Declared));
         return;
@@ -191,7 +197,10 @@ pub(crate) fn dependencies(cx: &mut Context<'_>, pod: &Pod) {
         return;
     }
     let before = cx.findings.mark();
-    let owner = pod.meta.controller().filter(|owner| owner.kind == "StatefulSet");
+    let owner = pod
+        .meta
+        .controller()
+        .filter(|owner| owner.kind == "StatefulSet");
     let peers = owner
         .into_iter()
         .flat_map(|owner| cx.inventory().pods_owned_by(&owner.uid));
@@ -199,7 +208,11 @@ pub(crate) fn dependencies(cx: &mut Context<'_>, pod: &Pod) {
     for peer in peers.take(2).collect::<Vec<_>>() {
         cx.descend(&peer.reference(), |cx| scheduling::examine(cx, peer));
     }
-    for status in pod.statuses.iter().filter(|status| is_running && !status.ready) {
+    for status in pod
+        .statuses
+        .iter()
+        .filter(|status| is_running && !status.ready)
+    {
         awaited(cx, pod, status);
     }
     // An init container that waits for a Job usually has a similar name.
@@ -236,7 +249,8 @@ pub(super) fn jobs(cx: &mut Context<'_>, pod: &Pod, words: &[&str]) {
             workload::job(cx, job);
             // The Job's rule takes the client's error for the cause if the Job's pods are gone.
             let failed = job.conditions.as_slice().condition("Failed");
-            if let Some(failed) = failed.filter(|failed| failed.is_bad() && !cx.findings.has_since(before))
+            if let Some(failed) =
+                failed.filter(|failed| failed.is_bad() && !cx.findings.has_since(before))
             {
                 job_failure::report(cx, job, failed);
             }

@@ -8,7 +8,12 @@ use crate::{
     domain::{Claim, CompactSort, EnvValue, Kind, Pod, StorageClass, Workload, counted},
     insight::diagnosis::{
         Evidence, causes, confidence,
-        engine::{comparison::Comparison, context::Context, findings::Mark, signal::field},
+        engine::{
+            comparison::Comparison,
+            context::Context,
+            findings::{Finding, Mark},
+            signal::field,
+        },
         logs::{csi::Operation, retry::Indirect},
         lookup::{
             csi_drivers::{
@@ -89,7 +94,9 @@ pub(crate) fn examine(cx: &mut Context<'_>, claim: &Claim, class: &StorageClass,
             "not all of them were fetched",
         );
     }
-    if let Some(failure) = failure && !cx.has_root_cause(confidence::POSSIBLE) {
+    if let Some(failure) = failure
+        && !cx.has_root_cause(confidence::POSSIBLE)
+    {
         // If the controller only relays an error from a node, that node's plugin has the details.
         let plugins = node_plugin_pods(cx, &driver, &failure.message);
         creation.errors(cx, &plugins).weigh(cx, None, before);
@@ -106,7 +113,9 @@ pub(crate) fn examine(cx: &mut Context<'_>, claim: &Claim, class: &StorageClass,
     lvms::examine(cx, &driver);
     backend::probes(cx, class);
     // Provisioning was requested long ago, with no response and no error.
-    if let Some(waiting) = waiting && !failed && !cx.has_root_cause(confidence::POSSIBLE)
+    if let Some(waiting) = waiting
+        && !failed
+        && !cx.has_root_cause(confidence::POSSIBLE)
         && claim
             .meta
             .created
@@ -114,8 +123,11 @@ pub(crate) fn examine(cx: &mut Context<'_>, claim: &Claim, class: &StorageClass,
             .is_some_and(|at| cx.is_older_than(at, RESPONSE_GRACE))
     {
         let cause = causes::PROVISIONER_NOT_RUNNING;
-let facts = [("driver", &*driver)];
-        cx.report(cause, &object, confidence::WEAK, vec![waiting], &facts);
+        let facts = [("driver", &*driver)];
+        let finding = Finding::new(cause, &object, confidence::WEAK)
+            .evidence([waiting])
+            .facts(&facts);
+        cx.report(finding);
     }
     if !cx.findings.has_since(before)
         || failed && !cx.has_root_cause_since(before, confidence::POSSIBLE)
@@ -174,14 +186,17 @@ fn no_provisioner(
         .into_iter()
         .find(|pod| pod_stage::stage(cx, pod) == Stage::Running);
     let object = class.reference();
-let before = cx.findings.mark();
+    let before = cx.findings.mark();
     if let Some(pod) = &unhealthy {
         evidence.push(field(&pod.reference(), "status.phase", pod.status_word()));
         rules::resource(cx, &pod.reference());
     }
     if registered || nodes || unhealthy.is_some() {
         let cause = causes::PROVISIONER_NOT_RUNNING;
-        cx.report(cause, &object, confidence::STRONG, evidence, &facts);
+        let finding = Finding::new(cause, &object, confidence::STRONG)
+            .evidence(evidence)
+            .facts(&facts);
+        cx.report(finding);
         cx.demote_if_deeper(cause, before);
     } else if !cx.inventory().deployments.is_empty() || !cx.inventory().csi_drivers.is_empty() {
         let others = [others, similar_drivers(cx, &driver)].concat();
@@ -190,7 +205,11 @@ let before = cx.findings.mark();
             .and_then(|other| Comparison::against(evidence.last(), other));
         evidence.extend(others);
         let cause = causes::PROVISIONER_NAME_MISMATCH;
-        cx.confirm(values, cause, &object, confidence, evidence, &facts);
+        let finding = Finding::new(cause, &object, confidence)
+            .evidence(evidence)
+            .facts(&facts)
+            .confirmed_by(values);
+        cx.report(finding);
     }
 }
 
