@@ -238,7 +238,15 @@ async fn a_lost_response_gives_an_unknown_outcome_with_the_current_state() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn unbroken_glass_or_an_expired_window_blocks_confirmation() {
-    let bench = drifted().await;
+    let mut bench = drifted().await;
+    // A prune that has nothing to delete needs no glass.
+    let drop_worker = "argocd/drop/nautobot/Deployment/nautobot-worker";
+    bench.control("POST", drop_worker).await;
+    bench
+        .wait_until("nautobot", |app| {
+            app.resources.iter().any(|resource| resource.prune)
+        })
+        .await;
     for action in ALL {
         let plan = bench.plan(action, "nautobot").unwrap();
         let now = Time::now();
