@@ -143,11 +143,12 @@ fn search(checkouts: &Checkouts, id: &Identity) -> Result<Origin, SourceError> {
                 }
                 Vec::new()
             });
-            for object in objects
+            for mut object in objects
                 .into_iter()
                 .filter(|object| id.matches(&object.value))
             {
                 // A kustomization that only includes another is not a second source.
+                object.trail.clear();
                 let is_same =
                     |known: &Candidate| known.draft.checkout == *checkout && known.object == object;
                 if !candidates.iter().any(is_same) {
