@@ -495,7 +495,8 @@ fn command_keeps_running_and_keeps_its_output_until_its_screen_is_closed() {
     let stops = |jobs: &[Job], id| matches!(jobs, [Job::StopLog(stopped)] if *stopped == id);
     assert!(stops(&key(&mut app, KeyCode::Esc), log));
     // Switching panes replaces the table, not the command's screen.
-    assert!(key(&mut app, KeyCode::Char('1')).is_empty());
+    let jobs = key(&mut app, KeyCode::Char('1'));
+    assert!(matches!(jobs[..], [Job::Capacity(..)]));
     assert!(key(&mut app, KeyCode::Esc).is_empty());
     let seen = drawn(&mut app, 80, 24);
     assert!(seen.contains("nothing is lost"), "{seen}");
