@@ -190,7 +190,7 @@ impl Client {
             credentials: settings.credentials.clone(),
             session: settings.session.clone(),
             untrusted,
-            timeout: settings.timeout(),
+            timeout: settings.timeout,
         })
     }
 

@@ -54,6 +54,8 @@ pub struct ArgoSettings {
     pub credentials: Credentials,
     /// The shared login session.
     pub session: Session,
+    /// The time that the server has for one request.
+    pub timeout: RequestTimeout,
     /// PEM file of a certificate authority.
     pub ca_file: Option<PathBuf>,
     /// SHA-256 fingerprint of the server's certificate.
@@ -66,10 +68,6 @@ pub struct ArgoSettings {
 impl ArgoSettings {
     /// Default interval between lists.
     pub const RELIST: Duration = Duration::from_secs(180);
-
-    pub(crate) const fn timeout(&self) -> RequestTimeout {
-        self.session.timeout
-    }
 }
 
 /// The current token. Clones share it, so a session that the server renews for one caller is
@@ -77,16 +75,9 @@ impl ArgoSettings {
 #[derive(Clone, Debug, Default)]
 pub struct Session {
     token: Arc<Mutex<Option<(SecretString, Instant)>>>,
-    /// [`ArgoSettings`] is released and cannot gain this field.
-    timeout: RequestTimeout,
 }
 
 impl Session {
-    pub(crate) fn new(timeout: RequestTimeout) -> Self {
-        let token = Arc::default();
-        Self { token, timeout }
-    }
-
     /// Returns the token and the time at which it was stored.
     pub(super) fn current(&self) -> Option<(SecretString, Instant)> {
         self.token

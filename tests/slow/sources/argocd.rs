@@ -154,6 +154,7 @@ impl SourceHarness {
             url: server.url.clone(),
             credentials,
             session: Session::default(),
+timeout: Default::default(),
             ca_file: None,
             fingerprint: Some("A1".repeat(32)),
             relist: ArgoSettings::RELIST,

@@ -13,6 +13,7 @@ pub fn settings(lab: &Running, read_only: bool) -> ArgoSettings {
         url,
         credentials: Credentials::Token(token.into()),
         session: Session::default(),
+timeout: Default::default(),
         ca_file: None,
         fingerprint: Some(fingerprint.into()),
         relist: ArgoSettings::RELIST,

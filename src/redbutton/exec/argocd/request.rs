@@ -258,7 +258,7 @@ impl Sender {
             base: format!("{}/api/v1", settings.url.trim_end_matches('/')),
             token: session_token(settings).await?,
             untrusted,
-            timeout: settings.timeout().get(),
+            timeout: settings.timeout.get(),
         })
     }
 

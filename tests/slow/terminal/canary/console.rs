@@ -183,6 +183,7 @@ async fn a_diff_hides_both_sides_and_shows_which_secrets_changed() {
         url: server.url(),
         credentials: Credentials::Token("madeup".into()),
         session: Session::default(),
+timeout: Default::default(),
         ca_file: None,
         fingerprint: None,
         relist: ArgoSettings::RELIST,
