@@ -56,11 +56,10 @@ pub(crate) fn follow(ctx: &Ctx, tx: &mpsc::Sender<Update>) -> JoinSet<()> {
             send_connecting(&tx, SourceId::Proxmox(config.name.as_str().into())).await;
             match proxmox_settings(&ctx, &config).await {
                 Ok(settings) => {
-                    proxmox::follow_within(
+                    proxmox::follow(
                         settings,
                         ctx.timeout(),
                         ctx.host_reads,
-                        proxmox::FirstState::WithTheLists,
                         changed,
                         tx,
                     )

@@ -36,24 +36,15 @@ const AUTH_FAILURE_DELAY: Duration = Duration::from_secs(15);
 /// and its effects arrive together.
 const MAX_HOLD: Duration = Duration::from_secs(2);
 
-/// When the first state is sent.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub enum FirstState {
-    /// It does not wait for slow parts: see `PveState::is_complete`.
-    WithTheLists,
-    /// Each of its details has been read or has failed.
-    WhenComplete,
-}
-
-/// Polls an installation until the receiver is dropped.
+/// Polls an installation until the receiver is dropped. The first state does not wait for slow
+/// parts: see `PveState::is_complete`.
 ///
 /// A signal on `changed` means that a guest was modified. It starts a new poll immediately and
 /// cancels a running one, whose data about that guest would be out of date.
-pub async fn follow_within(
+pub async fn follow(
     settings: ProxmoxSettings,
     timeout: RequestTimeout,
     host_reads: HostReads,
-    first_state: FirstState,
     mut changed: watch::Receiver<()>,
     tx: mpsc::Sender<Update>,
 ) {
@@ -119,8 +110,7 @@ pub async fn follow_within(
         };
         if !installation.parts.is_idle() && Instant::now() < deadline {
             send_by = Some(deadline);
-        } else if (first_state == FirstState::WithTheLists || current.state.is_complete())
-            && !reporter.send_state(current).await
+        } else if !reporter.send_state(current).await
         {
             return;
         }

@@ -29,7 +29,7 @@ pub(crate) use client::PveError;
 pub use credentials::Credentials;
 pub(crate) use credentials::{Login, TicketError};
 pub(crate) use fields::{archive_path, describe_state, run_state, truthy};
-pub use follow::{FirstState, follow_within};
+pub use follow::follow;
 pub(crate) use response::{MAX_REPEATS, PveResponseError, data, is_dropped};
 pub use settings::{HostReads, ProxmoxSettings};
 pub use task_log::task_log;

@@ -33,11 +33,10 @@ pub async fn follow(
     tx: mpsc::Sender<Update>,
 ) {
     let timeout = RequestTimeout::default();
-    proxmox::follow_within(
+    proxmox::follow(
         settings,
         timeout,
         HostReads::default(),
-        proxmox::FirstState::WithTheLists,
         changed,
         tx,
     )
