@@ -21,9 +21,7 @@
 //! ```
 //!
 //! Texts come from the cluster and may contain control characters: escape them before display.
-//!
-//! The modules that implement the console are hidden here. ARCHITECTURE.md describes them.
-// `pub` marks the released API.
+// `pub` marks what the API or `internal` exports.
 #![warn(unreachable_pub)]
 // Tests fail by panicking. Outside tests, all three lints are denied.
 #![cfg_attr(test, allow(clippy::unwrap_used, clippy::expect_used, clippy::panic))]
@@ -37,49 +35,38 @@ use mimalloc as _;
 // They only select features, as Cargo.toml explains.
 use {bit_vec as _, getrandom as _, once_cell as _};
 
-#[cfg_attr(doc, doc(hidden))]
-pub mod cli;
+mod cli;
 mod cluster;
-#[cfg_attr(doc, doc(hidden))]
-pub mod config;
+mod config;
 mod console;
-#[cfg_attr(doc, doc(hidden))]
-pub mod domain;
+mod domain;
 mod fix;
 mod gitops;
-#[cfg_attr(doc, doc(hidden))]
-pub mod insight;
-#[cfg_attr(doc, doc(hidden))]
-pub mod inventory;
-#[cfg_attr(doc, doc(hidden))]
-pub mod journal;
-#[cfg_attr(doc, doc(hidden))]
-pub mod lab;
+mod insight;
+#[doc(hidden)]
+pub mod internal;
+mod inventory;
+mod journal;
+mod lab;
 mod mask;
 mod par_map;
 mod push_check;
-#[cfg_attr(doc, doc(hidden))]
-pub mod redbutton;
-#[cfg_attr(doc, doc(hidden))]
-pub mod runtime;
-#[cfg_attr(doc, doc(hidden))]
-pub mod sources;
+mod redbutton;
+mod runtime;
+mod sources;
 #[cfg(test)]
 mod tests;
 mod text;
 mod text_file;
-#[cfg_attr(doc, doc(hidden))]
-pub mod tui;
-#[cfg_attr(doc, doc(hidden))]
-pub mod workflows;
+mod tui;
+mod workflows;
 mod yaml;
 
 pub use cluster::{Cluster, Error};
-#[doc(inline)]
-pub use {
-    domain::{Key, ObjectRef},
-    insight::{
-        diagnosis::{Cause, Check, CheckResult, Diagnosis, Evidence, Fix, Origin, Via},
-        incidents::{Consequence, Incident, Severity},
-    },
+pub use config::ProfileError;
+pub use domain::{Key, LogKey, ObjectRef, Shared};
+pub use insight::{
+    diagnosis::{Cause, Check, CheckResult, Diagnosis, Evidence, Fix, Origin, RunbookError, Via},
+    incidents::{Consequence, Incident, Severity},
 };
+pub use sources::{dump::DumpError, kube::ConnectError};

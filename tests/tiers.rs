@@ -92,7 +92,7 @@ fn each_way_to_start_something_slow_is_found() {
     for code in [
         "use crate::common::{dump, pty::Screen};",
         "use crate::common::world::World;",
-        "use redbutton::lab::{\n    Options,\n    start,\n};",
+        "use redbutton::internal::lab::{\n    Options,\n    start,\n};",
         "lab::start(&options)",
         "Scenario::build(&options)",
         r#"run("report --demo")"#,
@@ -103,7 +103,7 @@ fn each_way_to_start_something_slow_is_found() {
         assert!(slow_start(code).is_some(), "{code}");
     }
     assert_eq!(
-        slow_start("use redbutton::lab::Running; empty::start()"),
+        slow_start("use redbutton::internal::lab::Running; empty::start()"),
         None
     );
 }

@@ -3,10 +3,7 @@
 use bytes::Bytes;
 use http_body_util::BodyExt;
 use kube::config::{KubeConfigOptions, Kubeconfig};
-use redbutton::{
-    domain::Kind,
-    lab::{Options, Running, Scale, start},
-};
+use redbutton::internal::{domain::Kind, lab::{Options, Running, Scale, start}};
 
 use crate::{NODES, PODS};
 

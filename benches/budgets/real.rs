@@ -7,7 +7,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use redbutton::{domain::Kind, sources::kube::read_list};
+use redbutton::internal::{domain::Kind, sources::kube::read_list};
 use secrecy::ExposeSecret;
 
 use crate::{

@@ -2,10 +2,7 @@
 
 use std::path::Path;
 
-use redbutton::{
-    domain::Time,
-    sources::dump::{Dump, read},
-};
+use redbutton::internal::{domain::Time, sources::dump::{Dump, read}};
 
 /// Reads the dump.
 pub fn dump() -> Dump {

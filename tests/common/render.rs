@@ -1,6 +1,6 @@
 //! The screen as lines of text.
 
-use redbutton::tui::App;
+use redbutton::internal::tui::App;
 
 use crate::common::{lines::text, screen::frame};
 

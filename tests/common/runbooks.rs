@@ -2,7 +2,7 @@
 
 use std::sync::LazyLock;
 
-use redbutton::insight::diagnosis::{Runbooks, bundled_runbooks};
+use redbutton::internal::insight::diagnosis::{Runbooks, bundled_runbooks};
 
 /// All bundled runbooks. Their expressions are compiled once for all tests.
 pub fn runbooks() -> &'static Runbooks {

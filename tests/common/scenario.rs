@@ -6,7 +6,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use redbutton::lab::{Options, Running, Scenario};
+use redbutton::internal::lab::{Options, Running, Scenario};
 
 /// The ages on screen and the back-off of a crashing pod count from the time when a scenario was
 /// built. An older one is built again, so that a late test sees the same lab as an early one.
@@ -18,7 +18,7 @@ struct Built {
     scenario: Scenario,
 }
 
-/// Like [`redbutton::lab::start`].
+/// Like [`redbutton::internal::lab::start`].
 pub async fn start(options: &Options) -> io::Result<Running> {
     copy(options)?.start().await
 }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use kube::config::{KubeConfigOptions, Kubeconfig};
-use redbutton::lab::{Options, Running};
+use redbutton::internal::lab::{Options, Running};
 use serde_json::Value;
 
 use crate::common::scenario::start;

@@ -9,7 +9,7 @@ use std::{
 };
 
 use clap::CommandFactory;
-use redbutton::{cli::Cli, sources::dump};
+use redbutton::internal::{cli::Cli, sources::dump};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 

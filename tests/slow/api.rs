@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use redbutton::{Cluster, Error, ObjectRef, lab};
+use redbutton::{Cluster, Error, ObjectRef, internal::lab};
 
 fn pending_pvc() -> ObjectRef {
     ObjectRef::new("PersistentVolumeClaim", "media", "overseerr-config")

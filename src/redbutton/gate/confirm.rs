@@ -79,7 +79,7 @@ pub(crate) struct Authorization {
 /// A confirmed change with its work. A writer takes one by value:
 ///
 /// ```no_run
-/// # use redbutton::redbutton::*;
+/// # use redbutton::internal::redbutton::*;
 /// async fn once(w: Writer<'_>, e: &Executor, p: &dyn Planner, change: Authorized<OperationPlan>) {
 ///     w.execute(change, e, p, &|_| {}).await.ok();
 /// }
@@ -88,7 +88,7 @@ pub(crate) struct Authorization {
 /// It can be used only once,
 ///
 /// ```compile_fail,E0382
-/// # use redbutton::redbutton::*;
+/// # use redbutton::internal::redbutton::*;
 /// async fn twice(w: Writer<'_>, e: &Executor, p: &dyn Planner, change: Authorized<OperationPlan>) {
 ///     w.execute(change, e, p, &|_| {}).await.ok();
 ///     w.execute(change, e, p, &|_| {}).await.ok();
@@ -98,7 +98,7 @@ pub(crate) struct Authorization {
 /// a change that has only had its dry run is not enough,
 ///
 /// ```compile_fail,E0308
-/// # use redbutton::redbutton::*;
+/// # use redbutton::internal::redbutton::*;
 /// async fn unconfirmed(w: Writer<'_>, e: &Executor, p: &dyn Planner, change: Change<OperationPlan>) {
 ///     w.execute(change, e, p, &|_| {}).await.ok();
 /// }
@@ -107,7 +107,7 @@ pub(crate) struct Authorization {
 /// and only this module can create one:
 ///
 /// ```compile_fail,E0451
-/// # use redbutton::redbutton::*;
+/// # use redbutton::internal::redbutton::*;
 /// fn forge(work: OperationPlan) -> Authorized<OperationPlan> {
 ///     Authorized { authorization: std::process::abort(), work }
 /// }

@@ -2,7 +2,7 @@
 
 use std::sync::LazyLock;
 
-use redbutton::insight::diagnosis::Cause;
+use redbutton::internal::insight::diagnosis::Cause;
 use regex::Regex;
 use serde_json::Value;
 

@@ -4,10 +4,7 @@
 use std::process::{Command, Stdio};
 
 use proptest::prelude::*;
-use redbutton::{
-    journal::Registry,
-    redbutton::command::{Verdict, judge_line, judge_words, lex},
-};
+use redbutton::internal::{journal::Registry, redbutton::command::{Verdict, judge_line, judge_words, lex}};
 
 use crate::common::system::search_path;
 

@@ -1,6 +1,6 @@
 //! Rules for the steps and patterns of all bundled runbooks.
 
-use redbutton::insight::diagnosis::LOG_TOPICS;
+use redbutton::internal::insight::diagnosis::LOG_TOPICS;
 use regex::Regex;
 
 use crate::common::runbooks::runbooks;

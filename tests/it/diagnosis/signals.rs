@@ -3,7 +3,7 @@
 //! the message alone, an unwritable path is attributed to the image; the golden cases cover paths
 //! where a volume is mounted.
 
-use redbutton::insight::diagnosis::{LOG_TOPICS, Runbooks, bundled_runbooks};
+use redbutton::internal::insight::diagnosis::{LOG_TOPICS, Runbooks, bundled_runbooks};
 
 fn bundled() -> Runbooks {
     Runbooks::new(bundled_runbooks().unwrap())

@@ -5,7 +5,7 @@ use clap::{
     builder::ValueParser,
     error::{ContextKind, ContextValue, ErrorKind},
 };
-use redbutton::cli::Cli;
+use redbutton::internal::cli::Cli;
 
 use super::{
     command_bar,

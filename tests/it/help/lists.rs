@@ -2,13 +2,7 @@
 
 use std::{collections::BTreeMap, path::Path};
 
-use redbutton::{
-    domain::Object,
-    insight::policy::Catalogue,
-    redbutton::{Rules, operation::Operation},
-    sources::dump,
-    tui::Keymap,
-};
+use redbutton::internal::{domain::Object, insight::policy::Catalogue, redbutton::{Rules, operation::Operation}, sources::dump, tui::Keymap};
 use serde_json::Value;
 
 use super::{assert_fits, output, output_with, run_with, unwrapped};

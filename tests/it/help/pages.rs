@@ -3,7 +3,7 @@
 use std::sync::LazyLock;
 
 use clap::{Arg, Command, CommandFactory, error::ErrorKind};
-use redbutton::cli::Cli;
+use redbutton::internal::cli::Cli;
 
 use super::{assert_fits, output, run_with};
 

@@ -5,10 +5,7 @@ use crate::common::dump;
 use std::process::Command;
 
 use dump::{dump, now};
-use redbutton::{
-    domain::{ObjectRef, Time},
-    insight::timeline::{ChangeKind, TimedChange, timeline},
-};
+use redbutton::internal::{domain::{ObjectRef, Time}, insight::timeline::{ChangeKind, TimedChange, timeline}};
 use serde_json::json;
 
 fn action(at: Time, object: ObjectRef) -> TimedChange {

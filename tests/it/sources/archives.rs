@@ -1,6 +1,6 @@
 //! Compressed dumps.
 
-use redbutton::sources::dump::{Dump, read};
+use redbutton::internal::sources::dump::{Dump, read};
 
 /// A tar file with the namespaces `a` and `b`, each in an xz stream of its own.
 const XZ: &[u8] = include_bytes!("../../fixtures/archives/two-streams.tar.xz");

@@ -4,12 +4,7 @@ use ratatui::{
     buffer::{Buffer, Cell},
     style::Modifier,
 };
-use redbutton::{
-    config::profile,
-    redbutton::Glass,
-    sources::dump,
-    tui::{App, Keymap, StartMode, Theme},
-};
+use redbutton::internal::{config::profile, redbutton::Glass, sources::dump, tui::{App, Keymap, StartMode, Theme}};
 use serde_json::json;
 
 use crate::common::{

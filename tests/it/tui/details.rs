@@ -1,6 +1,6 @@
 //! The details of kinds without a description, and the neighbours of an object, in a dump.
 
-use redbutton::{sources::dump, tui::App};
+use redbutton::internal::{sources::dump, tui::App};
 use serde_json::{Value, json};
 
 use crate::common::{

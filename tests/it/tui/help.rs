@@ -1,6 +1,6 @@
 //! The help and its search, and the hints of the footer.
 
-use redbutton::tui::Keymap;
+use redbutton::internal::tui::Keymap;
 
 use crate::common::{
     lines::flat,

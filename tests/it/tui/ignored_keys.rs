@@ -2,7 +2,7 @@
 
 use crossterm::event::KeyCode;
 use ratatui::buffer::Cell;
-use redbutton::tui::App;
+use redbutton::internal::tui::App;
 
 use crate::common::screen::{app, frame, key, press};
 

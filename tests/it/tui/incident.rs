@@ -1,6 +1,6 @@
 //! The layout of an incident: its cause once, then the evidence that decides, then the fix.
 
-use redbutton::tui::App;
+use redbutton::internal::tui::App;
 
 use crate::common::{
     render::drawn,

@@ -1,7 +1,7 @@
 //! The masking of finished frames. A notice stands for a text that no source has masked.
 
 use ratatui::{buffer::Cell, style::Modifier};
-use redbutton::tui::{App, Event};
+use redbutton::internal::tui::{App, Event};
 
 use crate::common::screen::{app, frame, press, update};
 

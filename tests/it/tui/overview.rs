@@ -1,12 +1,7 @@
 //! The overview while pods or systems are missing, and the keys that lead to it and away from it.
 
 use crossterm::event::KeyCode;
-use redbutton::{
-    config::profile,
-    domain::{Denial, Freshness, Key, Kind, Object},
-    inventory::{Inventory, ObjectChange, Update},
-    tui::{App, Event, Job, Keymap, StartMode},
-};
+use redbutton::internal::{config::profile, domain::{Denial, Freshness, Key, Kind, Object}, inventory::{Inventory, ObjectChange, Update}, tui::{App, Event, Job, Keymap, StartMode}};
 
 use crate::common::{
     dump::{dump, now},
@@ -142,7 +137,7 @@ fn large_pod_counts_keep_their_distance() {
     let mut pods = read.inventory.pods.iter();
     let running = pods.find(|pod| pod.phase == "Running").unwrap();
     let copies = (0..10_000).map(|nth| {
-        let mut pod = redbutton::domain::Pod::default();
+        let mut pod = redbutton::internal::domain::Pod::default();
         pod.meta.key = Key::new("many", &format!("pod-{nth}"));
         pod.node.clone_from(&running.node);
         ObjectChange::Put(Object::Pod(pod.into()))

@@ -7,13 +7,7 @@ use crate::common::{
 };
 use lines::text;
 use proptest::prelude::*;
-use redbutton::{
-    config::profile,
-    domain::{Object, Pod, Time},
-    insight::policy::{Extras, Judgement, Question, judge},
-    inventory::{ObjectChange, SourceId, SourceState, SourceStatus, Update},
-    tui::{Event, Job},
-};
+use redbutton::internal::{config::profile, domain::{Object, Pod, Time}, insight::policy::{Extras, Judgement, Question, judge}, inventory::{ObjectChange, SourceId, SourceState, SourceStatus, Update}, tui::{Event, Job}};
 use render::drawn;
 use screen::{app, app_in, frame, key, press, theme, update};
 
@@ -253,7 +247,7 @@ proptest! {
     fn hostile_names_and_messages_break_nothing(name in hostile(), message in hostile(), width in 20_u16..210, height in 5_u16..45) {
         let mut app = app(true);
         let mut pod = Pod::default();
-        pod.meta.key = redbutton::domain::Key::new(&name, &name);
+        pod.meta.key = redbutton::internal::domain::Key::new(&name, &name);
         pod.phase = "Pending".into();
         pod.message = message.as_str().into();
         pod.reason = message.as_str().into();
@@ -335,8 +329,8 @@ fn incident_pane_and_table_agree_and_a_key_toggles_symptoms() {
 #[test]
 fn stopped_vm_is_not_shown_as_healthy() {
     let mut app = app(true);
-    let mut vm = redbutton::domain::Vm::default();
-    vm.meta.key = redbutton::domain::Key::new("vms", "asleep");
+    let mut vm = redbutton::internal::domain::Vm::default();
+    vm.meta.key = redbutton::internal::domain::Key::new("vms", "asleep");
     vm.status = "Stopped".into();
     let put = ObjectChange::Put(Object::Vm(vm.into()));
     update(
@@ -354,8 +348,8 @@ fn stopped_vm_is_not_shown_as_healthy() {
 #[test]
 fn state_is_displayed_consistently_across_views() {
     let mut app = app(true);
-    let mut claim = redbutton::domain::Claim::default();
-    claim.meta.key = redbutton::domain::Key::new("media", "on-its-way-out");
+    let mut claim = redbutton::internal::domain::Claim::default();
+    claim.meta.key = redbutton::internal::domain::Key::new("media", "on-its-way-out");
     claim.meta.deleting = "2026-11-24T03:00:00Z".parse::<Time>().unwrap().into();
     claim.phase = "Bound".into();
     claim.class = Some("truenas-nfs".into());

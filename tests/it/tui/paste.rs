@@ -1,6 +1,6 @@
 //! Text that is pasted into the command bar or a filter.
 
-use redbutton::tui::Event;
+use redbutton::internal::tui::Event;
 
 use crate::common::{
     render::drawn,

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use redbutton::domain::{Guest, GuestKind, PveState};
+use redbutton::internal::domain::{Guest, GuestKind, PveState};
 use serde_json::{Value, json};
 
 use super::repository::Repository;
@@ -80,7 +80,7 @@ fn deployed(files: &[(&str, &str)], guests: Vec<Guest>) -> Option<Repository> {
         ..PveState::default()
     };
     let capture = json!({"redbutton_capture": 1, "at": "2026-01-20T12:00:00Z",
-        "identity": redbutton::inventory::Inventory::new().identity, "proxmox": {"pve": state}});
+        "identity": redbutton::internal::inventory::Inventory::new().identity, "proxmox": {"pve": state}});
     fs::write(repository.path("dump/capture.json"), capture.to_string()).unwrap();
     repository.dump(&[&json!({"apiVersion": "v1", "kind": "Namespace",
         "metadata": {"name": "default", "uid": "1"}})]);

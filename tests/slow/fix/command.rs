@@ -2,7 +2,7 @@
 
 use std::{fs, os::unix::fs::PermissionsExt, path::Path};
 
-use redbutton::journal::{EntryKind, Journal, Record};
+use redbutton::internal::journal::{EntryKind, Journal, Record};
 use serde_json::{Value, json};
 
 use super::repository::{Repository, URL};

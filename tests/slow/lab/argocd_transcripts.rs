@@ -8,7 +8,7 @@
 use std::{collections::BTreeSet, time::Duration};
 
 use futures::StreamExt;
-use redbutton::lab::{ArgoAccount, ArgoWear, Options, Running};
+use redbutton::internal::lab::{ArgoAccount, ArgoWear, Options, Running};
 use serde_json::Value;
 
 use crate::common::scenario::start;

@@ -1,6 +1,6 @@
 //! Labs that start from one scenario.
 
-use redbutton::lab::{Options, Scenario};
+use redbutton::internal::lab::{Options, Scenario};
 use serde_json::json;
 
 use crate::common::world::World;

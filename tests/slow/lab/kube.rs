@@ -5,7 +5,7 @@ use std::{collections::BTreeSet, path::Path};
 
 use http_body_util::BodyExt;
 use kube::config::{KubeConfigOptions, Kubeconfig};
-use redbutton::lab::{Options, Running};
+use redbutton::internal::lab::{Options, Running};
 use regex::Regex;
 use serde_json::Value;
 

@@ -5,7 +5,7 @@ use std::{
 };
 
 use clap::CommandFactory;
-use redbutton::cli::Cli;
+use redbutton::internal::cli::Cli;
 use rustix::process::{Resource, getrlimit, setrlimit};
 use serde_json::{Value, json};
 use tokio::runtime::Runtime;

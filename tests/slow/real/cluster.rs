@@ -11,7 +11,7 @@ use std::{
 };
 
 use kube::config::{KubeConfigOptions, Kubeconfig};
-use redbutton::sources::kube::KubeSettings;
+use redbutton::internal::sources::kube::KubeSettings;
 use serde_json::{Value, json};
 
 use crate::common::skip::skip;

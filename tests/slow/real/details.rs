@@ -1,7 +1,7 @@
 //! The details of every kind that a real server serves show more than metadata.
 
 use base64::{Engine, engine::general_purpose::STANDARD};
-use redbutton::domain::Kind;
+use redbutton::internal::domain::Kind;
 use serde_json::{Value, json};
 use tokio::task::block_in_place;
 

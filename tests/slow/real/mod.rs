@@ -38,13 +38,7 @@ use std::process::Output;
 use actions::{KubeUser, bare_plan, target};
 use cluster::{Cluster, assets};
 use jiff::{Span, Timestamp};
-use redbutton::redbutton::{
-    DryRun, Outcome,
-    operation::{
-        NodeOperation, ObjectOperation, Operation, PodOperation, StorageOperation,
-        WorkloadOperation,
-    },
-};
+use redbutton::internal::redbutton::{DryRun, Outcome, operation::{NodeOperation, ObjectOperation, Operation, PodOperation, StorageOperation, WorkloadOperation}};
 use serde_json::{Value, json};
 
 async fn redbutton(cluster: &Cluster, user: &str, arguments: &[&str]) -> Output {

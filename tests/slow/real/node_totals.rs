@@ -1,6 +1,6 @@
 //! The requests and limits of a node equal those that `kubectl describe node` prints.
 
-use redbutton::domain::Quantity;
+use redbutton::internal::domain::Quantity;
 use serde_json::{Value, json};
 
 use super::{

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use redbutton::inventory::{Inventory, Update};
+use redbutton::internal::inventory::{Inventory, Update};
 use serde_json::{Value, json};
 use tokio::sync::mpsc::{Receiver, channel};
 

@@ -1,6 +1,6 @@
 //! The role that `init --role` prints, and the settings that `init` offers, make `doctor` pass.
 
-use redbutton::domain::Kind;
+use redbutton::internal::domain::Kind;
 use serde_json::{Value, json};
 
 use super::{

@@ -14,11 +14,7 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use futures::StreamExt;
-use redbutton::{
-    domain::{AppVia, Health, Key},
-    inventory::{Inventory, SourceId, SourceState, Update},
-    sources::argocd::{self, ArgoSettings, Credentials, Session},
-};
+use redbutton::internal::{domain::{AppVia, Health, Key}, inventory::{Inventory, SourceId, SourceState, Update}, sources::argocd::{self, ArgoSettings, Credentials, Session}};
 use serde_json::{Value, json};
 use tokio::sync::{broadcast, mpsc, watch};
 

@@ -6,7 +6,7 @@ use std::{
     process::Command,
 };
 
-use redbutton::lab::PveAccount;
+use redbutton::internal::lab::PveAccount;
 use tokio::runtime::Runtime;
 
 use crate::common::{pty::Screen, world::World};

@@ -3,7 +3,7 @@
 
 use std::{collections::BTreeSet, path::Path, process::Output};
 
-use redbutton::lab::{Options, Running};
+use redbutton::internal::lab::{Options, Running};
 use serde_json::Value;
 
 use crate::common::scenario::start;

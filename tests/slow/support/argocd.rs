@@ -1,9 +1,6 @@
 //! Connection settings for the lab's Argo CD.
 
-use redbutton::{
-    lab::Running,
-    sources::argocd::{ArgoSettings, Credentials, Session},
-};
+use redbutton::internal::{lab::Running, sources::argocd::{ArgoSettings, Credentials, Session}};
 
 /// Returns settings with a token that has either all permissions or read-only access.
 pub fn settings(lab: &Running, read_only: bool) -> ArgoSettings {

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use redbutton::inventory::{Inventory, SourceId, SourceState, SourceStatus, Update};
+use redbutton::internal::inventory::{Inventory, SourceId, SourceState, SourceStatus, Update};
 use tokio::sync::mpsc;
 
 /// Longer than the console's longest retry delay plus the lab's slowest response.

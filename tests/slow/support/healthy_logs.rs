@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use redbutton::insight::diagnosis::Diagnosis;
+use redbutton::internal::insight::diagnosis::Diagnosis;
 use regex::Regex;
 
 use crate::common::cluster::{Cluster, storage};

@@ -1,13 +1,6 @@
 //! Connects to the lab's Proxmox VE.
 
-use redbutton::{
-    inventory::{Inventory, Update},
-    lab::{PveAccount, Running},
-    sources::{
-        RequestTimeout,
-        proxmox::{self, Credentials, HostReads, ProxmoxSettings},
-    },
-};
+use redbutton::internal::{inventory::{Inventory, Update}, lab::{PveAccount, Running}, sources::{RequestTimeout, proxmox::{self, Credentials, HostReads, ProxmoxSettings}}};
 use tokio::sync::{mpsc, watch};
 
 /// Returns settings with the API token of `account`.

@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, LazyLock, Mutex, Weak};
 
-use redbutton::lab::{Options, Running};
+use redbutton::internal::lab::{Options, Running};
 use tokio::runtime::Runtime;
 
 use crate::common::scenario::start;

@@ -7,7 +7,7 @@ use std::{
     process::Command,
 };
 
-use redbutton::lab::PveAccount;
+use redbutton::internal::lab::PveAccount;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 use tokio::runtime::Runtime;

@@ -1,7 +1,7 @@
 //! The journal and the progress log: recovering interrupted changes, concurrent writers, and
 //! progress notes.
 
-use redbutton::journal::{EntryKind, Journal, Record};
+use redbutton::internal::journal::{EntryKind, Journal, Record};
 use serde_json::json;
 
 use crate::{common::pty::BREAK, terminal::session::Session};

@@ -1,6 +1,6 @@
 //! Tests whether the data of a PVC counts as backed up.
 
-use redbutton::tui::Event;
+use redbutton::internal::tui::Event;
 use serde_json::{Value, json};
 
 use crate::{
@@ -447,7 +447,7 @@ fn the_overview_the_details_and_the_policy_agree_with_the_gate() {
             is_finding,
             "{details}"
         );
-        let dump = redbutton::sources::dump::read(objects.write().path()).unwrap();
+        let dump = redbutton::internal::sources::dump::read(objects.write().path()).unwrap();
         let mut app = app_on(dump, theme("dark"));
         update(&mut app, Event::Tick(NOW.parse().unwrap()));
         let screen = drawn(&mut app, 200, 50);

@@ -1,11 +1,7 @@
 //! Tests which PVCs are deleted with another object.
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
-use redbutton::{
-    journal::Registry,
-    redbutton::Glass,
-    tui::{Event, Job},
-};
+use redbutton::internal::{journal::Registry, redbutton::Glass, tui::{Event, Job}};
 use serde_json::{Value, json};
 
 use crate::{
@@ -292,7 +288,7 @@ fn an_approved_scale_needs_confirmation_if_it_deletes_a_pvc() {
                 "media/data-db-1",
                 json!({"spec": {"volumeName": "pv"}}),
             );
-        let dump = redbutton::sources::dump::read(objects.write().path()).unwrap();
+        let dump = redbutton::internal::sources::dump::read(objects.write().path()).unwrap();
         let app = app_on(dump, theme("dark")).with_registry(Registry::parse("oc *"));
         let mut app = app.with_glass(Glass::default(), 15);
         press(&mut app, "Bto scale it");

@@ -3,16 +3,7 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use redbutton::{
-    domain::{Guest, ObjectRef, Profile, PveState, Snapshot, Time},
-    inventory::Inventory,
-    journal::Registry,
-    redbutton::{
-        OperationPlan, Refusal, Tier,
-        command::{judge_line, plan_command},
-        operation::{GuestOperation, NodeOperation, Operation, PodOperation, WorkloadOperation},
-    },
-};
+use redbutton::internal::{domain::{Guest, ObjectRef, Profile, PveState, Snapshot, Time}, inventory::Inventory, journal::Registry, redbutton::{OperationPlan, Refusal, Tier, command::{judge_line, plan_command}, operation::{GuestOperation, NodeOperation, Operation, PodOperation, WorkloadOperation}}};
 use serde_json::{Value, json};
 
 use super::{claim, cluster, has_impact, losses, object};

@@ -3,14 +3,7 @@
 use std::time::Duration;
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
-use redbutton::{
-    domain::{Key, Kind, Object, Time},
-    inventory::{ObjectChange, Update},
-    journal::Registry,
-    redbutton::{DryRun, Glass},
-    sources::dump,
-    tui::{App, Event, Job},
-};
+use redbutton::internal::{domain::{Key, Kind, Object, Time}, inventory::{ObjectChange, Update}, journal::Registry, redbutton::{DryRun, Glass}, sources::dump, tui::{App, Event, Job}};
 use serde_json::{Value, json};
 
 use super::{

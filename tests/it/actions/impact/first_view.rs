@@ -1,12 +1,7 @@
 //! A dialog asks in proportion, and its first view has every reason for what it asks.
 
 use proptest::{prelude::*, sample::select};
-use redbutton::{
-    journal::Registry,
-    redbutton::{Glass, Rules},
-    sources::dump,
-    tui::App,
-};
+use redbutton::internal::{journal::Registry, redbutton::{Glass, Rules}, sources::dump, tui::App};
 use serde_json::{Value, json};
 
 use super::{

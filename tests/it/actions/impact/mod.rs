@@ -24,20 +24,7 @@ mod write_scope;
 use std::time::Duration;
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
-use redbutton::{
-    domain::{ObjectRef, Profile, Time},
-    inventory::Inventory,
-    redbutton::{
-        DataAtRisk, Glass, ImpactLevel, OperationPlan, SyncOptions,
-        operation::{
-            AppOperation, NodeOperation, ObjectOperation, Operation, StorageOperation, VmOperation,
-            WorkloadOperation,
-        },
-        plan_operation,
-    },
-    sources::dump,
-    tui::{Event, Job},
-};
+use redbutton::internal::{domain::{ObjectRef, Profile, Time}, inventory::Inventory, redbutton::{DataAtRisk, Glass, ImpactLevel, OperationPlan, SyncOptions, operation::{AppOperation, NodeOperation, ObjectOperation, Operation, StorageOperation, VmOperation, WorkloadOperation}, plan_operation}, sources::dump, tui::{Event, Job}};
 use screen::{key, press, update};
 use serde_json::{Value, json};
 

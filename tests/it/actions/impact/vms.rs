@@ -2,15 +2,7 @@
 
 use std::process::Command;
 
-use redbutton::{
-    domain::{ObjectRef, Profile, Time},
-    inventory::Inventory,
-    redbutton::{
-        ImpactLevel, OperationPlan,
-        operation::{NodeOperation, ObjectOperation, Operation, PodOperation, VmOperation},
-        plan_operation,
-    },
-};
+use redbutton::internal::{domain::{ObjectRef, Profile, Time}, inventory::Inventory, redbutton::{ImpactLevel, OperationPlan, operation::{NodeOperation, ObjectOperation, Operation, PodOperation, VmOperation}, plan_operation}};
 use serde_json::{Value, json};
 
 use super::{cluster, explain::Objects, has_impact, losses, object, planned};

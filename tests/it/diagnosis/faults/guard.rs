@@ -1,6 +1,6 @@
 //! Deletions that wait for the guard, in the words of Kubernetes 1.34 and Argo CD 3.4.
 
-use redbutton::insight::{diagnosis::Cause, incidents::Severity};
+use redbutton::internal::insight::{diagnosis::Cause, incidents::Severity};
 use serde_json::{Value, json};
 
 use crate::common::cluster::{Cluster, ago};

@@ -1,6 +1,6 @@
 //! Faults whose errors look alike, where the advice for one would do harm in the other.
 
-use redbutton::insight::diagnosis::Cause;
+use redbutton::internal::insight::diagnosis::Cause;
 use serde_json::json;
 
 use super::{

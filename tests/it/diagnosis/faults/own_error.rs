@@ -1,6 +1,6 @@
 //! The error that ended a program leads, and a cause must explain it.
 
-use redbutton::insight::diagnosis::Cause;
+use redbutton::internal::insight::diagnosis::Cause;
 use serde_json::{Value, json};
 
 use crate::common::cluster::{Cluster, ago, owned_by};

@@ -1,6 +1,6 @@
 //! Operators' resources, Argo CD and KubeVirt: what is followed, what is confirmed and what ranks first.
 
-use redbutton::insight::diagnosis::CheckResult;
+use redbutton::internal::insight::diagnosis::CheckResult;
 use serde_json::{Value, json};
 
 use crate::common::cluster::{Cluster, ago, owned_by};

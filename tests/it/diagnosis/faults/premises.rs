@@ -1,9 +1,6 @@
 //! Premises and risks in a user's runbook.
 
-use redbutton::{
-    domain::ObjectRef,
-    insight::diagnosis::{Cause, DiagnosisInput, Runbooks, diagnose, parse_runbooks},
-};
+use redbutton::internal::{domain::ObjectRef, insight::diagnosis::{Cause, DiagnosisInput, Runbooks, diagnose, parse_runbooks}};
 use serde_json::json;
 
 use super::resolve::crash;

@@ -1,6 +1,6 @@
 //! What an ordinary cluster has and is no incident, each beside the fault that looks like it.
 
-use redbutton::sources::dump;
+use redbutton::internal::sources::dump;
 use serde_json::json;
 
 use crate::common::cluster::{Cluster, ago, owned_by};

@@ -1,6 +1,6 @@
 //! What ended with its node belongs to the node, until it has had its usual time to come back.
 
-use redbutton::insight::incidents::Incident;
+use redbutton::internal::insight::incidents::Incident;
 use serde_json::{Value, json};
 
 use crate::common::cluster::{Cluster, ago};

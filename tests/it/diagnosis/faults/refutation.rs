@@ -1,6 +1,6 @@
 //! Titles and steps agree with the objects, and failures with one cause are one incident.
 
-use redbutton::insight::diagnosis::Cause;
+use redbutton::internal::insight::diagnosis::Cause;
 use serde_json::{Value, json};
 
 use crate::common::cluster::{Cluster, ago};

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use crate::common::cluster::{Cluster, ago};
-use redbutton::insight::incidents::Severity;
+use redbutton::internal::insight::incidents::Severity;
 
 const PV: &str = "PersistentVolume";
 const PVC: &str = "PersistentVolumeClaim";

@@ -1,6 +1,6 @@
 //! Tests that the paths, values, addresses and identities in an error are followed to their source.
 
-use redbutton::insight::diagnosis::Cause;
+use redbutton::internal::insight::diagnosis::Cause;
 use serde_json::{Value, json};
 
 use crate::common::cluster::Cluster;

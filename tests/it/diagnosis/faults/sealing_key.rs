@@ -1,6 +1,6 @@
 //! A sealing key that is gone while its controller runs, and the states that only look like that.
 
-use redbutton::insight::incidents::Severity;
+use redbutton::internal::insight::incidents::Severity;
 use serde_json::json;
 
 use crate::common::cluster::{Cluster, ago};

@@ -1,6 +1,6 @@
 //! Objects of any kind, judged by their own status and events.
 
-use redbutton::insight::diagnosis::CheckResult;
+use redbutton::internal::insight::diagnosis::CheckResult;
 use serde_json::{Value, json};
 
 use crate::common::cluster::{Cluster, ago};

@@ -3,13 +3,7 @@
 
 use std::path::{Path, PathBuf};
 
-use redbutton::{
-    redbutton::{
-        ImpactLevel,
-        operation::{NodeOperation, Operation, PodOperation, VmOperation},
-    },
-    sources::dump,
-};
+use redbutton::internal::{redbutton::{ImpactLevel, operation::{NodeOperation, Operation, PodOperation, VmOperation}}, sources::dump};
 use serde_json::json;
 
 use crate::{

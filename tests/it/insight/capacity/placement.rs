@@ -2,16 +2,7 @@
 
 use std::{path::Path, process::Command};
 
-use redbutton::{
-    domain::{ObjectRef, Profile, Time},
-    inventory::Inventory,
-    redbutton::{
-        ImpactLevel, ImpactLine,
-        operation::{NodeOperation, Operation, PodOperation, WorkloadOperation},
-        plan_operation,
-    },
-    sources::dump,
-};
+use redbutton::internal::{domain::{ObjectRef, Profile, Time}, inventory::Inventory, redbutton::{ImpactLevel, ImpactLine, operation::{NodeOperation, Operation, PodOperation, WorkloadOperation}, plan_operation}, sources::dump};
 use serde_json::{Value, json};
 
 use crate::{
@@ -372,7 +363,7 @@ fn a_new_workload_preempts_placeholders() {
     ));
     let answer = simulate(
         &inventory,
-        &redbutton::config::profile("neutral").unwrap(),
+        &redbutton::internal::config::profile("neutral").unwrap(),
         "1/2Gi",
     );
     assert_reason(
@@ -630,7 +621,7 @@ fn a_new_vm_needs_the_kvm_device() {
     };
     let mut with_kvm = schedulable("n2");
     with_kvm["status"]["allocatable"]["devices.kubevirt.io/kvm"] = json!("1k");
-    let neutral = redbutton::config::profile("neutral").unwrap();
+    let neutral = redbutton::internal::config::profile("neutral").unwrap();
     assert_eq!(
         placement_counts(&simulate(
             &cluster(vec![schedulable("n1"), with_kvm]),

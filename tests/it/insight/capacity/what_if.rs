@@ -4,7 +4,7 @@ use crate::common::{
     render::drawn,
     screen::{app, press, update},
 };
-use redbutton::tui::{App, Event};
+use redbutton::internal::tui::{App, Event};
 
 fn render(app: &mut App) -> String {
     update(app, Event::Quiet);

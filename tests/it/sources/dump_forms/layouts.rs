@@ -1,9 +1,6 @@
 //! The layouts of `kubectl cluster-info dump`, OpenShift Insights and troubleshoot.sh.
 
-use redbutton::{
-    domain::{Freshness, Kind},
-    sources::dump::manifests,
-};
+use redbutton::internal::{domain::{Freshness, Kind}, sources::dump::manifests};
 
 use super::*;
 

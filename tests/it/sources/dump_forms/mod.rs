@@ -7,10 +7,7 @@ mod texts;
 
 use std::io::{Cursor, Write};
 
-use redbutton::{
-    domain::{Key, LogKey},
-    sources::dump::{Dump, read},
-};
+use redbutton::internal::{domain::{Key, LogKey}, sources::dump::{Dump, read}};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 

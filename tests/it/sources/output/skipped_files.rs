@@ -1,6 +1,6 @@
 //! A file that cannot be read is named in every output, and rules out an all-clear.
 
-use redbutton::sources::dump::read;
+use redbutton::internal::sources::dump::read;
 use serde_json::Value;
 
 use super::{Files, crashing_pod, running_pod};

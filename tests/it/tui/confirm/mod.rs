@@ -8,12 +8,7 @@ mod opening;
 use std::{collections::BTreeMap, time::Duration};
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
-use redbutton::{
-    domain::{Custom, Freshness, Key, Kind, Object, Pod},
-    inventory::{Identity, ObjectChange, Update},
-    redbutton::{DryRun, Glass, OperationPlan, Rules},
-    tui::{App, Event, Job},
-};
+use redbutton::internal::{domain::{Custom, Freshness, Key, Kind, Object, Pod}, inventory::{Identity, ObjectChange, Update}, redbutton::{DryRun, Glass, OperationPlan, Rules}, tui::{App, Event, Job}};
 use render::drawn;
 use screen::{key, press, update};
 use serde_json::{Value, json};

@@ -1,10 +1,7 @@
 //! What a confirmation says first, and the screen behind it.
 
 use ratatui::style::{Color, Modifier};
-use redbutton::{
-    redbutton::{DryRun, Glass, Rules},
-    tui::App,
-};
+use redbutton::internal::{redbutton::{DryRun, Glass, Rules}, tui::App};
 
 use super::{
     HOMER, NODE, PVC, SIZES, app_with_closed_glass, armed, drawn, open_dialog, press, screen,

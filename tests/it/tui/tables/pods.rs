@@ -1,6 +1,6 @@
 //! The table of an object's pods.
 
-use redbutton::sources::dump::read;
+use redbutton::internal::sources::dump::read;
 use serde_json::{Value, json};
 
 use super::{screen::app_on, *};
@@ -55,7 +55,7 @@ fn a_new_pod_joins_the_table() {
     press(&mut app, ":svc<enter>p");
     let mut pod = Pod::default();
     pod.meta.key = Key::new("shop", "new-pod");
-    pod.meta.labels = redbutton::domain::Labels::new(vec![("app".into(), "web".into())]);
+    pod.meta.labels = redbutton::internal::domain::Labels::new(vec![("app".into(), "web".into())]);
     let changes = vec![ObjectChange::Put(Object::Pod(pod.into()))];
     update(&mut app, Event::Update(Box::new(Update::Changes(changes))));
     assert_shows(&mut app, &["pods · 3 · of", "new-pod"]);

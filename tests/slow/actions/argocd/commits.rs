@@ -1,10 +1,7 @@
 //! Commits that Argo CD has not seen when a dialog opens. `tests/real/argocd` checks the same against
 //! a real server.
 
-use redbutton::{
-    domain::{Profile, Time},
-    redbutton::{DryRun, ImpactLevel, OperationPlan, Outcome, operation::Operation},
-};
+use redbutton::internal::{domain::{Profile, Time}, redbutton::{DryRun, ImpactLevel, OperationPlan, Outcome, operation::Operation}};
 use serde_json::json;
 
 use super::{

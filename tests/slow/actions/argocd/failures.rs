@@ -3,13 +3,7 @@
 
 use std::time::Duration;
 
-use redbutton::{
-    domain::{SyncStatus, Time},
-    redbutton::{
-        ArgoWriter, DryRun, GateError, Glass, OperationPlan, Outcome,
-        operation::{AppOperation, Operation},
-    },
-};
+use redbutton::internal::{domain::{SyncStatus, Time}, redbutton::{ArgoWriter, DryRun, GateError, Glass, OperationPlan, Outcome, operation::{AppOperation, Operation}}};
 use serde_json::json;
 
 use super::{

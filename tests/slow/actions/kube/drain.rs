@@ -1,9 +1,6 @@
 //! Draining several nodes together.
 
-use redbutton::redbutton::{
-    OperationPlan, Outcome,
-    operation::{NodeOperation, Operation},
-};
+use redbutton::internal::redbutton::{OperationPlan, Outcome, operation::{NodeOperation, Operation}};
 use serde_json::Value;
 
 use super::{World, actions};

@@ -2,10 +2,7 @@
 
 use std::time::Duration;
 
-use redbutton::redbutton::{
-    Outcome,
-    operation::{Operation, PodOperation, VmOperation},
-};
+use redbutton::internal::redbutton::{Outcome, operation::{Operation, PodOperation, VmOperation}};
 use serde_json::{Value, json};
 
 use super::{TIMEOUT, World, actions};

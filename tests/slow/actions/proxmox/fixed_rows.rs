@@ -1,7 +1,7 @@
 //! Five VMs on a server that responds with fixed rows, independent of the lab.
 
 use axum::{Router, http::Uri};
-use redbutton::insight::policy::{Extras, Question, judge};
+use redbutton::internal::insight::policy::{Extras, Question, judge};
 use serde_json::{Value, json};
 
 use super::{

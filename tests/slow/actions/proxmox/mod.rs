@@ -16,22 +16,7 @@ mod volumes;
 
 use std::{sync::Arc, time::Duration};
 
-use redbutton::{
-    domain::{Guest, ObjectRef, Profile, Time},
-    inventory::{Inventory, SourceState},
-    journal::{Journal, Registry},
-    lab::{self, PveAccount},
-    redbutton::{
-        DryRun, OperationPlan, Outcome, PveWriter, Refusal, Writer,
-        command::{judge_line, plan_command},
-        operation::{GuestOperation, Operation},
-        plan_operation,
-    },
-    sources::{
-        RequestTimeout,
-        proxmox::{self, Credentials, ProxmoxSettings},
-    },
-};
+use redbutton::internal::{domain::{Guest, ObjectRef, Profile, Time}, inventory::{Inventory, SourceState}, journal::{Journal, Registry}, lab::{self, PveAccount}, redbutton::{DryRun, OperationPlan, Outcome, PveWriter, Refusal, Writer, command::{judge_line, plan_command}, operation::{GuestOperation, Operation}, plan_operation}, sources::{RequestTimeout, proxmox::{self, Credentials, ProxmoxSettings}}};
 use tokio::sync::mpsc;
 
 /// Long enough for any task of the lab; a hang fails the test.
@@ -147,7 +132,7 @@ async fn everything_that_the_token_may_see_is_read() {
     let proxy = guest(&inventory, 210);
     assert_eq!(
         proxy.addresses.as_deref().unwrap(),
-        [redbutton::domain::Text::from("172.16.100.10")]
+        [redbutton::internal::domain::Text::from("172.16.100.10")]
     );
     assert_eq!(proxy.snapshots.as_ref().unwrap().len(), 1);
     assert!(proxy.config.iter().any(|(name, _)| &**name == "rootfs"));
@@ -397,11 +382,11 @@ async fn actions_on_a_locked_guest_are_refused() {
     }
     // A lock that was taken after the plan was shown is detected before the request.
     let mut unlocked = inventory.clone();
-    let mut state = redbutton::domain::PveState::clone(unlocked.proxmox.values().next().unwrap());
+    let mut state = redbutton::internal::domain::PveState::clone(unlocked.proxmox.values().next().unwrap());
     for guest in &mut state.guests {
         guest.lock = "".into();
     }
-    unlocked.apply(redbutton::inventory::Update::Proxmox(
+    unlocked.apply(redbutton::internal::inventory::Update::Proxmox(
         "prox".into(),
         Arc::new(state),
     ));
@@ -444,7 +429,7 @@ async fn a_missing_privilege_is_reported_by_the_dry_run_and_by_the_server() {
 async fn destroying_a_guest_is_always_refused() {
     let lab = lab().await;
     let inventory = read_once(&settings(&lab, PveAccount::Console)).await;
-    let seed_lab = redbutton::config::profile("seed-lab").unwrap();
+    let seed_lab = redbutton::internal::config::profile("seed-lab").unwrap();
     for (profile, hint) in [(Profile::default(), "on its host"), (seed_lab, "--check")] {
         let object = container(210);
         match plan_operation(

@@ -1,6 +1,6 @@
 //! The advice for missing privileges, followed on both versions of Proxmox VE.
 
-use redbutton::domain::PveState;
+use redbutton::internal::domain::PveState;
 
 use super::*;
 

@@ -105,7 +105,7 @@ async fn a_task_ends_with_the_error_or_the_warning_in_its_log() {
 #[tokio::test(flavor = "multi_thread")]
 async fn the_shutdown_of_a_container_names_the_stop_that_aborted_it() {
     let (_lab, settings, writer) = lab_with(&["guest/210/ignores-shutdown"]).await;
-    let container = || redbutton::domain::ObjectRef {
+    let container = || redbutton::internal::domain::ObjectRef {
         kind: "lxc".into(),
         ..vm(210)
     };

@@ -1,11 +1,6 @@
 //! A guest's backup counts volume by volume.
 
-use redbutton::{
-    domain::PveState,
-    insight::policy::{Extras, Question, judge},
-    inventory::Update,
-    redbutton::DataAtRisk,
-};
+use redbutton::internal::{domain::PveState, insight::policy::{Extras, Question, judge}, inventory::Update, redbutton::DataAtRisk};
 
 use super::{
     states::{has_impact, lab_with, rollback},
@@ -98,7 +93,7 @@ async fn a_rollback_needs_the_override_for_each_volume_that_the_backup_lacks() {
 
 /// A running container with a snapshot, a recent backup and this configuration.
 fn inventory_with(config: &[(&str, &str)]) -> Inventory {
-    let snapshot = redbutton::domain::Snapshot {
+    let snapshot = redbutton::internal::domain::Snapshot {
         name: "old".into(),
         at: Some(Time::UNIX_EPOCH),
         ..Default::default()

@@ -3,13 +3,7 @@
 use std::panic::AssertUnwindSafe;
 
 use futures::FutureExt;
-use redbutton::{
-    domain::{AppVia, ObjectRef},
-    redbutton::{
-        ArgoWriter, DryRun, Outcome, SyncOptions,
-        operation::{AppOperation, ObjectOperation, Operation, WorkloadOperation},
-    },
-};
+use redbutton::internal::{domain::{AppVia, ObjectRef}, redbutton::{ArgoWriter, DryRun, Outcome, SyncOptions, operation::{AppOperation, ObjectOperation, Operation, WorkloadOperation}}};
 use serde_json::{Value, json};
 
 use super::{

@@ -1,6 +1,6 @@
 //! From no configuration to a passing `doctor` and a patch, with `init` and the steps that it prints.
 
-use redbutton::lab::{Options, PveAccount};
+use redbutton::internal::lab::{Options, PveAccount};
 use serde_json::{Value, json};
 use tokio::task::block_in_place;
 

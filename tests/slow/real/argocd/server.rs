@@ -7,7 +7,7 @@ use std::{
 };
 
 use base64::{Engine, engine::general_purpose::STANDARD};
-use redbutton::sources::argocd::{self, ArgoSettings, Credentials, Session};
+use redbutton::internal::sources::argocd::{self, ArgoSettings, Credentials, Session};
 use secrecy::ExposeSecret;
 use serde_json::{Value, json};
 use tokio::task::JoinSet;

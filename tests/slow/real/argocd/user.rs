@@ -2,15 +2,7 @@
 
 use std::any::Any;
 
-use redbutton::{
-    domain::{AppVia, Key, Kind, ObjectRef, Profile, Time},
-    inventory::{Inventory, Update},
-    journal::Journal,
-    redbutton::{
-        ArgoWriter, DryRun, OperationPlan, Outcome, Writer, operation::Operation, plan_operation,
-    },
-    sources::argocd,
-};
+use redbutton::internal::{domain::{AppVia, Key, Kind, ObjectRef, Profile, Time}, inventory::{Inventory, Update}, journal::Journal, redbutton::{ArgoWriter, DryRun, OperationPlan, Outcome, Writer, operation::Operation, plan_operation}, sources::argocd};
 use tokio::sync::mpsc;
 
 use super::{

@@ -14,13 +14,7 @@ use std::{
     time::Duration,
 };
 
-use redbutton::{
-    journal::Registry,
-    redbutton::{
-        Tier,
-        command::{Verdict, judge_line},
-    },
-};
+use redbutton::internal::{journal::Registry, redbutton::{Tier, command::{Verdict, judge_line}}};
 use serde_json::{Value, json};
 
 use super::{

@@ -7,7 +7,7 @@ mod logins;
 
 use std::{path::Path, process::Output, sync::Arc};
 
-use redbutton::lab::Running;
+use redbutton::internal::lab::Running;
 use serde_json::Value;
 
 use crate::support::shared_lab;

@@ -3,15 +3,7 @@
 
 use std::time::Duration;
 
-use redbutton::{
-    domain::{Guest, ProbeOutcome, PveState},
-    inventory::{Inventory, SourceId},
-    lab::{PveAccount, PveRelease, PveSetup},
-    sources::{
-        probe,
-        proxmox::{Credentials, ProxmoxSettings},
-    },
-};
+use redbutton::internal::{domain::{Guest, ProbeOutcome, PveState}, inventory::{Inventory, SourceId}, lab::{PveAccount, PveRelease, PveSetup}, sources::{probe, proxmox::{Credentials, ProxmoxSettings}}};
 use tokio::sync::{mpsc, watch};
 
 use super::{

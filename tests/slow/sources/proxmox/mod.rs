@@ -5,7 +5,7 @@ mod console;
 mod diagnosis;
 mod wire;
 
-use redbutton::lab::{Options, PveSetup, Running};
+use redbutton::internal::lab::{Options, PveSetup, Running};
 
 async fn lab(pve: PveSetup) -> Running {
     start(&Options {

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use redbutton::lab::{self, PveAccount, PveSetup};
+use redbutton::internal::lab::{self, PveAccount, PveSetup};
 use serde_json::Value;
 
 use super::lab;

@@ -3,7 +3,7 @@
 use std::{path::Path, process::Command};
 
 use clap::CommandFactory;
-use redbutton::cli::Cli;
+use redbutton::internal::cli::Cli;
 use serde_json::Value;
 use tempfile::TempDir;
 

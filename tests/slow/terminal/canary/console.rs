@@ -1,13 +1,7 @@
 //! The screens of the console, and the output and the journal entries of typed commands.
 
 use ratatui::buffer::Cell;
-use redbutton::{
-    domain::{DiffLine, Key, Kind},
-    sources::{
-        argocd::{ArgoSettings, Credentials, Session, details},
-        dump,
-    },
-};
+use redbutton::internal::{domain::{DiffLine, Key, Kind}, sources::{argocd::{ArgoSettings, Credentials, Session, details}, dump}};
 use serde_json::{Value, json};
 
 use super::{

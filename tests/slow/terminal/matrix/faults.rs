@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use redbutton::lab::PveAccount;
+use redbutton::internal::lab::PveAccount;
 use serde_json::{Value, json};
 
 use super::{

@@ -1,7 +1,7 @@
 //! The targets of an action: two objects of one kind, and the changes that another user can make to
 //! them.
 
-use redbutton::lab::PveAccount;
+use redbutton::internal::lab::PveAccount;
 use serde_json::{Value, json};
 
 use self::Subject::*;

@@ -5,7 +5,7 @@ mod external;
 mod records;
 mod sealed;
 
-use redbutton::insight::{diagnosis::Cause, incidents::Severity};
+use redbutton::internal::insight::{diagnosis::Cause, incidents::Severity};
 use serde_json::{Value, json};
 
 use crate::common::cluster::{Cluster, ago};

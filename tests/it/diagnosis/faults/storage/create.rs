@@ -1,6 +1,6 @@
 //! A PVC that gets no volume.
 
-use redbutton::insight::{StageStatus, storage_path};
+use redbutton::internal::insight::{StageStatus, storage_path};
 
 use super::*;
 

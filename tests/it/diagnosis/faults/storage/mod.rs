@@ -3,7 +3,7 @@
 mod create;
 mod mount;
 
-use redbutton::insight::diagnosis::Cause;
+use redbutton::internal::insight::diagnosis::Cause;
 use serde_json::{Value, json};
 
 use crate::common::cluster::{

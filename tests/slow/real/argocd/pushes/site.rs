@@ -445,7 +445,7 @@ impl<'a> Site<'a> {
                         && awaits_confirmation(&other)
                 });
                 let now = waits.then(|| {
-                    redbutton::domain::Time::now()
+                    redbutton::internal::domain::Time::now()
                         .strftime("%FT%TZ")
                         .to_string()
                 });
