@@ -4,20 +4,18 @@ use std::path::Path;
 
 use crate::{
     config::ProfileError,
+    context::{Ctx, Globals},
     domain::{Freshness, Kind, ObjectRef},
     insight::{
         diagnosis::{Diagnosis, RunbookError, Runbooks, bundled_runbooks},
         incidents::Incident,
     },
-    runtime::{
-        context::{Ctx, Globals},
-        snapshot::{self, Snapshot},
-    },
+    investigation::{self, Depth},
+    snapshot::{self, Snapshot},
     sources::{
         dump::{self, DumpError},
         kube::ConnectError,
     },
-    workflows::investigate::{self, Depth},
 };
 
 /// The reason why a [`Cluster`] could not be read.
@@ -95,14 +93,14 @@ impl Cluster {
     /// An empty list says nothing about what is in [`Self::not_read`].
     pub async fn incidents(&mut self) -> Vec<Incident> {
         let depth = Depth::Thorough { namespace: None };
-        let scan = investigate::scan(&self.ctx, &mut self.snapshot, &self.runbooks, depth);
+        let scan = investigation::scan(&self.ctx, &mut self.snapshot, &self.runbooks, depth);
         scan.await.incidents
     }
 
     /// Diagnoses one object. Returns `None` if it is not among the objects that were read.
     pub async fn diagnose(&mut self, object: &ObjectRef) -> Option<Diagnosis> {
         let found =
-            investigate::diagnose_object(&self.ctx, &mut self.snapshot, &self.runbooks, object);
+            investigation::diagnose_object(&self.ctx, &mut self.snapshot, &self.runbooks, object);
         Some(found.await?.into_diagnosis())
     }
 

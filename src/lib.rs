@@ -35,31 +35,38 @@ use mimalloc as _;
 // They only select features, as Cargo.toml explains.
 use {bit_vec as _, getrandom as _, once_cell as _};
 
+mod assistant;
+mod changes;
+mod check;
 mod cli;
 mod cluster;
 mod config;
 mod console;
+mod context;
 mod domain;
+mod file_error;
 mod fix;
+mod gate;
 mod gitops;
 mod insight;
 #[doc(hidden)]
 pub mod internal;
 mod inventory;
+mod investigation;
 mod journal;
 mod lab;
 mod mask;
+mod new;
+mod output;
 mod par_map;
-mod push_check;
-mod redbutton;
-mod runtime;
+mod snapshot;
 mod sources;
+mod stores;
 #[cfg(test)]
 mod tests;
 mod text;
 mod text_file;
 mod tui;
-mod workflows;
 mod yaml;
 
 pub use cluster::{Cluster, Error};

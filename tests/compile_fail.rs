@@ -6,7 +6,7 @@ use std::{
     process::Command,
 };
 
-const USES: &str = "use redbutton::internal::redbutton::*;\n";
+const USES: &str = "use redbutton::internal::gate::*;\n";
 const AUTHORIZED: &str = "Authorized<OperationPlan>";
 
 /// Returns the library that Cargo built for this test, or the newest if there are several.

@@ -3,7 +3,10 @@
 use bytes::Bytes;
 use http_body_util::BodyExt;
 use kube::config::{KubeConfigOptions, Kubeconfig};
-use redbutton::internal::{domain::Kind, lab::{Options, Running, Scale, start}};
+use redbutton::internal::{
+    domain::Kind,
+    lab::{Options, Running, Scale, start},
+};
 
 use crate::{NODES, PODS};
 

@@ -6,7 +6,15 @@ use std::{
     time::{Duration, Instant},
 };
 
-use redbutton::internal::{config::profile, domain::LogKey, insight::{diagnosis::{DiagnosisInput, Runbooks, bundled_runbooks}, incidents::survey}, sources::dump::{self, Dump}};
+use redbutton::internal::{
+    config::profile,
+    domain::LogKey,
+    insight::{
+        diagnosis::{DiagnosisInput, Runbooks, bundled_runbooks},
+        incidents::survey,
+    },
+    sources::dump::{self, Dump},
+};
 use serde_json::{Value, json};
 
 use crate::{

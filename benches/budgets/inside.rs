@@ -10,7 +10,18 @@ use std::{
 use bytes::Bytes;
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use ratatui::{Terminal, backend::TestBackend};
-use redbutton::internal::{config::profile, domain::{Freshness, Kind, LogBook, Object, Time}, insight::{diagnosis::{DiagnosisInput, Runbooks, bundled_runbooks}, incidents::survey, symptoms::symptoms}, inventory::{Inventory, ObjectChange, Update}, sources::{dump, kube::read_list}, tui::{App, Event, Keymap, StartMode, Theme, apply, masked_view}};
+use redbutton::internal::{
+    config::profile,
+    domain::{Freshness, Kind, LogBook, Object, Time},
+    insight::{
+        diagnosis::{DiagnosisInput, Runbooks, bundled_runbooks},
+        incidents::survey,
+        symptoms::symptoms,
+    },
+    inventory::{Inventory, ObjectChange, Update},
+    sources::{dump, kube::read_list},
+    tui::{App, Event, Keymap, StartMode, Theme, apply, masked_view},
+};
 
 use crate::{
     cluster::{Cluster, JSON, PROTOBUF, kinds, path},
@@ -191,7 +202,12 @@ fn diagnosing_a_dump(folder: &Path) -> Duration {
 }
 
 fn app(inventory: &Inventory) -> App {
-    let theme = Theme::named("dark", Path::new("none"), redbutton::internal::tui::Background::Dark).unwrap();
+    let theme = Theme::named(
+        "dark",
+        Path::new("none"),
+        redbutton::internal::tui::Background::Dark,
+    )
+    .unwrap();
     let keys = Keymap::new(&Default::default()).unwrap();
     App::new(
         profile("neutral").unwrap(),

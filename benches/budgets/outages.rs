@@ -2,7 +2,12 @@
 
 use std::time::{Duration, Instant};
 
-use redbutton::internal::{domain::{Freshness, Kind}, inventory::{Inventory, SourceId, SourceState}, lab::{Options, start}, sources::kube::KubeSettings};
+use redbutton::internal::{
+    domain::{Freshness, Kind},
+    inventory::{Inventory, SourceId, SourceState},
+    lab::{Options, start},
+    sources::kube::KubeSettings,
+};
 use tokio::{runtime::Runtime, sync::mpsc, time::timeout};
 
 use crate::{results::ResultTable, watch::watch_cluster};

@@ -3,7 +3,7 @@
 
 use crate::{
     inventory::Inventory,
-    runtime::{exit::Exit, print::say},
+    output::{exit::Exit, print::say},
     text::clean,
 };
 

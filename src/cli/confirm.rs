@@ -7,22 +7,24 @@ use std::{
 
 use super::volume_operation;
 use crate::{
+    changes::{
+        replan::{self, ReplanError, ServerPlanner},
+        writer::{WriteConnection, executor},
+    },
+    context::Ctx,
     domain::{Key, Kind, Time, redacted},
-    redbutton::{
+    gate::{
         Authorized, Change, Confirmation, DryRun, Executed, GateError, KeepOffer, OperationPlan,
         Origin, Outcome, Rules, Section, Stop, Summary, Topic, WorkKind, Writer,
         operation::Operation,
     },
-    runtime::{
-        context::Ctx,
+    output::{
         exit::Exit,
         print::{complain, say},
-        snapshot::Snapshot,
         terminal::{at_terminal, user},
-        writer::{WriteConnection, executor},
     },
+    snapshot::Snapshot,
     text::{capitalized, clean, shell_words, width, wrap},
-    workflows::replan::{self, ReplanError, ServerPlanner},
 };
 
 /// The answer that confirms a change which needs no other text.

@@ -5,22 +5,20 @@ use std::{fmt, time::Duration};
 
 use super::unattended::{self, NotAttempted, authorize};
 use crate::{
+    changes::writer::executor,
+    context::Ctx,
     domain::{App, AppVia, ObjectRef, Text, short_revision},
-    fix::{FixError, Fixer},
-    gitops::{Checkout, GitError},
-    insight::fix::guard::{candidates, has_guard, holder},
-    redbutton::{
+    fix::{FixError, Fixer, edits::guard::candidates},
+    gate::{
         Change, Outcome, Rules,
         git::{self, ClusterState, GitChange, GitChangeError, GitGate, GitPlan, PreparedFix},
         operation::{AppOperation, Operation},
         plan_operation,
     },
-    runtime::{
-        context::Ctx,
-        snapshot::{Snapshot, gather},
-        terminal::user,
-        writer::executor,
-    },
+    gitops::{Checkout, GitError},
+    insight::volumes::guard::{has_guard, holder},
+    output::terminal::user,
+    snapshot::{Snapshot, gather},
     sources::argocd,
 };
 

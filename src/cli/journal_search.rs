@@ -6,9 +6,11 @@ use regex::Regex;
 
 use crate::{
     config,
+    context::Ctx,
+    file_error::FileError,
     insight::diagnosis::{Runbook, Runbooks, fill},
     journal::search,
-    runtime::{context::Ctx, file_error::FileError, journal},
+    stores::journal,
     text::clean,
     text_file,
 };

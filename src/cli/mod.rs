@@ -17,10 +17,9 @@ mod subject;
 mod unattended;
 mod volume_operation;
 
-pub use crate::runtime::{
+use crate::{
     context::{Ctx, Globals},
-    exit::Exit,
-    snapshot::Snapshot,
+    output::exit::Exit,
 };
 
 use clap::{CommandFactory, Parser, Subcommand};
@@ -28,11 +27,14 @@ use clap::{CommandFactory, Parser, Subcommand};
 use crate::{
     config::TimeLimit,
     console::{self, NamedView},
-    runtime::{
-        dump_input, incident_log, log,
+    new::options::NewCommand,
+    output::{
+        log,
         print::{self, complain},
     },
+    snapshot::dump_input,
     sources::config_data::SecretAccess,
+    stores::incident_log,
 };
 use commands::{
     actions, advise, capacity, capture, check, completions, config, diagnose, doctor, evidence,
@@ -116,7 +118,7 @@ enum Command {
     Advise(advise::AdviseArgs),
     /// Write the manifests of a new app, VM or operator; apply nothing
     #[command(subcommand)]
-    New(new::NewCommand),
+    New(NewCommand),
     /// Save the live cluster to files, to inspect later or to share
     Capture(capture::CaptureArgs),
     /// Show what changed, and which change came just before a problem

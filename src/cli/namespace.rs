@@ -2,13 +2,15 @@
 
 use super::subject::Unresolved;
 use crate::{
+    context::Ctx,
     domain::{Kind, ObjectRef, counted},
     insight::{
         alerts::Alerts,
         incidents::{Incident, Scan},
     },
     inventory::Inventory,
-    runtime::{context::Ctx, exit::Exit, print::complain, snapshot::Snapshot},
+    output::{exit::Exit, print::complain},
+    snapshot::Snapshot,
 };
 
 /// Returns the namespace to which a list is limited, if there is one.

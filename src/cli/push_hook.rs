@@ -6,8 +6,8 @@ use std::{
 };
 
 use crate::{
-    redbutton::git::hook::{Hook, HookError},
-    runtime::context::Ctx,
+    context::Ctx,
+    gate::git::hook::{Hook, HookError},
 };
 
 /// Installs the hook with these options, and with those that select the cluster. Returns its file.

@@ -2,6 +2,7 @@
 
 use super::namespace::belongs_to;
 use crate::{
+    context::Ctx,
     domain::{
         ApiKind, Freshness, Key, Kind, Object, ObjectRef, ReadState, Subject, Text,
         is_proxmox_kind, known_kind, namespace_there,
@@ -12,8 +13,10 @@ use crate::{
         volumes::released::{former_pvc, journal_only},
     },
     inventory::Inventory,
-    runtime::{context::Ctx, exit::Exit, print::complain, runbooks, snapshot::Snapshot},
+    output::{exit::Exit, print::complain},
+    snapshot::Snapshot,
     sources::kube::{FetchError, KubeReader},
+    stores::runbooks,
     text::{clean, shell_word},
 };
 

@@ -3,14 +3,14 @@
 
 use super::confirm::{self, ConfirmError};
 use crate::{
-    redbutton::{Authorized, Change, DryRun, NotStarted, OperationPlan, Outcome, Rules, Stop},
-    runtime::{
-        context::Ctx,
-        snapshot::Snapshot,
-        terminal::user,
+    changes::{
+        replan::ServerPlanner,
         writer::{WriteConnection, executor},
     },
-    workflows::replan::ServerPlanner,
+    context::Ctx,
+    gate::{Authorized, Change, DryRun, NotStarted, OperationPlan, Outcome, Rules, Stop},
+    output::terminal::user,
+    snapshot::Snapshot,
 };
 
 /// The reason why a part was not started.

@@ -2,19 +2,16 @@
 
 use super::{checklist::Checklist, confirm::make_operation, output::reads};
 use crate::{
+    context::Ctx,
     domain::{Kind, ObjectRef},
-    insight::{Level, volumes::keeping::protection::Protection},
-    inventory::{Inventory, KeepChoice},
-    redbutton::{
+    gate::{
         OperationPlan,
         operation::{Inputs, Operation},
     },
-    runtime::{
-        context::Ctx,
-        exit::Exit,
-        print::complain,
-        snapshot::{Snapshot, gather_cluster},
-    },
+    insight::{Level, volumes::keeping::protection::Protection},
+    inventory::{Inventory, KeepChoice},
+    output::{exit::Exit, print::complain},
+    snapshot::{Snapshot, gather_cluster},
     text::clean,
 };
 

@@ -12,12 +12,13 @@ use std::{
 use tokio::sync::{Notify, oneshot, watch};
 
 use crate::{
+    assistant::{AskError, Assistant, draft::Lesson, save_draft, setup, suggestion::Suggestion},
     config::{Config, EditError, ModelChoice},
+    context::Ctx,
     domain::ObjectRef,
-    insight::{draft::Lesson, suggestion::Suggestion},
-    runtime::{context::Ctx, runbooks::LazyRunbooks, snapshot::Snapshot},
+    snapshot::Snapshot,
+    stores::runbooks::LazyRunbooks,
     tui::{AssistantReply, Disclosure, Event, EventSender, ModelSetup, OfferedModel, SavedDraft},
-    workflows::assistant::{AskError, Assistant, draft, setup},
 };
 
 /// The reason why a question has no suggestion.
@@ -110,7 +111,7 @@ impl QuestionWorker {
             let case = case.clone();
             let saving = tokio::task::spawn_blocking(move || {
                 let (ctx, snapshot, lesson) = &*case;
-                draft::save(ctx, snapshot, lesson)
+                save_draft::save(ctx, snapshot, lesson)
             });
             match saving.await {
                 Ok(Ok((draft, file, runbooks))) => {

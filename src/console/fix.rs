@@ -9,21 +9,22 @@ use super::{
     scan::Scanner,
 };
 use crate::{
+    changes::{git_way, writer::executor},
+    check::assess_push,
     config::Config,
+    context::Ctx,
     domain::{LogBook, Time, edit::Proposal},
     fix::{FixError, FixSubject, Fixer, can_store_checkout, store_checkout},
-    insight::diagnosis::{Conclusion, DiagnosisInput},
-    inventory::Inventory,
-    push_check::assess_push,
-    redbutton::{
+    gate::{
         GitWay,
         command::Judgement,
         git::{self, GitChangeError, PreparedFix},
     },
-    runtime::{context::Ctx, runbooks::LazyRunbooks, writer::executor},
+    insight::diagnosis::{Conclusion, DiagnosisInput},
+    inventory::Inventory,
     sources::kube::KubeReader,
+    stores::runbooks::LazyRunbooks,
     tui::{CheckoutQuestion, Event, EventSender, FixJob, FixReply, FixRequest, FixResult, Problem},
-    workflows::git_way,
 };
 
 /// The reason why a job failed.

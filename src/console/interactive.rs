@@ -6,21 +6,17 @@ use std::{io, process::ExitStatus, time::Instant};
 use tokio::sync::oneshot;
 
 use crate::{
+    changes::cleared::{
+        begin::begin,
+        inside::{self, InsideError},
+    },
+    context::{Ctx, guest_shell, subprocess},
     domain::{LogBook, Time},
     fix::guest_playbooks,
+    gate::command::{ClearedCommand, TerminalUse},
     insight::diagnosis::{DiagnosisInput, inside::assess},
     mask::Masked,
-    redbutton::command::{ClearedCommand, TerminalUse},
-    runtime::{
-        cleared::{
-            begin::begin,
-            inside::{self, InsideError},
-        },
-        context::Ctx,
-        guest_shell,
-        runbooks::LazyRunbooks,
-        subprocess,
-    },
+    stores::runbooks::LazyRunbooks,
     text::clean,
     tui::{
         Event, EventSender, Handover, InspectionOutcome, InspectionRun, InteractiveReply,

@@ -6,12 +6,10 @@ use std::sync::Arc;
 use tokio::sync::Mutex;
 
 use crate::{
-    redbutton::keep::choice,
-    runtime::{
-        context::Ctx,
-        keeping::{self, KeepingWatch},
-        writer::keep_new_volumes,
-    },
+    changes::writer::keep_new_volumes,
+    context::Ctx,
+    gate::keep::choice,
+    stores::keeping::{self, KeepingWatch},
     tui::{Event, EventSender},
 };
 

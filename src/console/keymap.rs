@@ -2,7 +2,7 @@
 
 use crate::{
     config::{Config, ConfigError, Field, Invalid, KeyPreset},
-    runtime::context::Ctx,
+    context::Ctx,
     tui::{KeyError, Keymap},
 };
 

@@ -3,8 +3,8 @@
 use tokio::sync::mpsc;
 
 use crate::{
-    redbutton::command::ClearedCommand,
-    runtime::{context::Ctx, subprocess},
+    context::{Ctx, subprocess},
+    gate::command::ClearedCommand,
     sources::kube::{Logins, TerminalRequest},
     text::clean,
     tui::{Event, EventSender, Handover, InteractiveReply, Pause},

@@ -30,21 +30,16 @@ use clap::Args;
 use jiff::tz::TimeZone;
 
 use crate::{
+    context::{Ctx, backends::kube_settings},
     domain::{LogBook, Time},
     gitops::CacheMode,
-    runtime::{
-        approvals,
-        context::Ctx,
-        exit::Exit,
-        manifests,
-        print::complain,
-        runbooks,
-        snapshot::{kube_settings, print_skipped},
-    },
+    output::{exit::Exit, print::complain},
+    snapshot::{manifests, print_skipped},
     sources::{
         config_data::SecretAccess,
         kube::{self, ConnectError},
     },
+    stores::{approvals, runbooks},
     tui::{
         App, Background, EventSender, KeyError, Keymap, RunOptions, StartMode, Theme, ThemeError,
         ThemePair, queues,

@@ -2,12 +2,15 @@
 
 use super::editor;
 use crate::{
+    changes::{
+        unwatched::{manifest_file, supplement},
+        writer::executor,
+    },
+    context::Ctx,
     domain::ObjectRef,
     inventory::Inventory,
-    runtime::{context::Ctx, writer::executor},
     sources::kube::KubeReader,
     tui::{EditReply, EditRequest, Event, EventSender},
-    workflows::unwatched::{manifest_file, supplement},
 };
 
 /// What the requests need of the current context.

@@ -4,14 +4,14 @@ use std::sync::Arc;
 
 use super::keeping::ShownChoice;
 use crate::{
-    redbutton::{Authorized, DryRun, Executed, OperationPlan, PlanInputs, Stop, Work, Writer},
-    runtime::{
-        context::Ctx,
+    changes::{
+        replan::{self, ServerPlanner},
         writer::{WriteConnection, WriterError, executor},
     },
+    context::Ctx,
+    gate::{Authorized, DryRun, Executed, OperationPlan, PlanInputs, Stop, Work, Writer},
     sources::{kube::KubeReader, monitoring::Connector},
     tui::{Event, EventSender},
-    workflows::replan::{self, ServerPlanner},
 };
 
 /// Serves the requests for one dialog.

@@ -4,18 +4,15 @@ use std::{sync::Arc, time::Instant};
 
 use super::lines::Lines;
 use crate::{
+    assistant::collect::collect,
+    context::{Ctx, backends},
     domain::{Kind, ObjectRef, Text},
     insight::capacity::CapacityOverview,
-    runtime::{
-        backends,
-        context::Ctx,
-        output::{self, forecasts::Forecasts},
-        runbooks::LazyRunbooks,
-        snapshot::Snapshot,
-    },
+    output::{self, forecasts::Forecasts},
+    snapshot::Snapshot,
     sources::{argocd, kube::KubeReader, proxmox},
+    stores::runbooks::LazyRunbooks,
     tui::{CapacityReport, Event, EventSender, LogFailure},
-    workflows::evidence::collect,
 };
 
 pub(super) const NO_CLUSTER: &str = "not connected to a live cluster";

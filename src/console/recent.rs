@@ -5,9 +5,11 @@ use std::{io, path::PathBuf};
 use tokio::task::spawn_blocking;
 
 use crate::{
+    context::Ctx,
     domain::{Text, Time},
     insight::incidents::life::IncidentLog,
-    runtime::{context::Ctx, incident_log, manifests::checkouts_of},
+    snapshot::manifests::checkouts_of,
+    stores::incident_log,
     tui::{Event, EventSender},
 };
 

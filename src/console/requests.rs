@@ -1,8 +1,9 @@
 //! Opens the socket on which other programs request changes.
 
 use crate::{
-    redbutton::requests::Listener,
-    runtime::{context::Ctx, requests::socket_directory},
+    changes::requests::socket_directory,
+    context::Ctx,
+    gate::requests::Listener,
     tui::{Event, EventSender, Generation, Stamped},
 };
 

@@ -2,8 +2,9 @@
 
 use super::reads::NO_CLUSTER;
 use crate::{
-    redbutton::reveal::{Reveal, RevealError, SecretKeys},
-    runtime::{context::Ctx, writer::executor},
+    changes::writer::executor,
+    context::Ctx,
+    gate::reveal::{Reveal, RevealError, SecretKeys},
     sources::kube::KubeReader,
     tui::{Event, EventSender, RevealReply, RevealRequest},
 };

@@ -10,21 +10,18 @@ use tokio::{
 use super::{keeping::ShownChoice, logs::LogSource, scan::Scanner};
 use crate::{
     config::ProfileError,
+    context::Ctx,
     domain::{LogBook, Time},
+    file_error::FileError,
+    gate::Glass,
     inventory::{Inventory, Update},
     journal::Record,
-    redbutton::Glass,
-    runtime::{
-        approvals::approved,
-        context::Ctx,
-        file_error::FileError,
-        journal,
-        snapshot::{Snapshot, start_sources},
-    },
+    snapshot::{Snapshot, start_sources},
     sources::{
         kube::{ConnectError, KubeReader, KubeSource, Preview, ReadMode},
         monitoring::Connector,
     },
+    stores::{approvals::approved, journal},
     tui::{ContextSwitch, Event, EventSender},
 };
 
@@ -79,7 +76,7 @@ impl Session {
     /// If no client for the cluster can be created.
     pub(super) fn open(ctx: &Ctx) -> Result<(Self, mpsc::Receiver<Update>), ConnectError> {
         let (tx, updates) = mpsc::channel(QUEUE);
-        crate::runtime::subprocess::remove_credentials(ctx);
+        crate::context::subprocess::remove_credentials(ctx);
         let (kube, tasks) = start_sources(ctx, &tx, Preview::PodTable, ReadMode::Watch)?;
         let session = Self {
             kube,
@@ -213,13 +210,13 @@ mod tests {
     use super::*;
     use crate::{
         console::worker::Worker,
+        context::{Globals, tests::two_contexts},
         domain::{ObjectRef, Text, Time},
-        journal::Registry,
-        redbutton::{
+        gate::{
             Confirmation, DryRun, GitWay, Glass, Origin,
             command::{Assessment, TypedCommand, judge_line},
         },
-        runtime::context::{Globals, tests::two_contexts},
+        journal::Registry,
         tui::{Job, Link, queues},
     };
 

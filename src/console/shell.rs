@@ -10,13 +10,13 @@ use tokio::{
 
 use super::{keeping::ShownChoice, lines::Lines};
 use crate::{
-    mask::OutputMasker,
-    redbutton::command::ClearedCommand,
-    runtime::{
-        cleared::begin::begin,
-        context::Ctx,
+    changes::cleared::begin::begin,
+    context::{
+        Ctx,
         subprocess::{self, Process, error_line},
     },
+    gate::command::ClearedCommand,
+    mask::OutputMasker,
     tui::{Event, EventSender, LogFailure},
 };
 

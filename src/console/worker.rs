@@ -20,20 +20,18 @@ use super::{
 };
 use crate::{
     config::Config,
+    context::{Ctx, monitoring, subprocess},
     domain::{ObjectRef, Time},
+    gate::{Stop, command::broken_rules},
     inventory::Inventory,
+    investigation::policy::evaluate,
     journal::{Journal, ListedRecord, ProgressLog, ProgressLogError},
-    redbutton::{Stop, command::broken_rules},
-    runtime::{
-        approvals, context::Ctx, journal, keeping::KeepingWatch, monitoring,
-        runbooks::LazyRunbooks, subprocess,
-    },
     sources::{config_data::SecretAccess, kube::LogQuery},
+    stores::{approvals, journal, keeping::KeepingWatch, runbooks::LazyRunbooks},
     tui::{
         AssistantRequest, Event, EventSender, Job, JobReceiver, LOG_TAIL, LogRequest, LogStart,
         Stamped,
     },
-    workflows::policy::evaluate,
 };
 
 /// The response to work that was requested before a context switch.

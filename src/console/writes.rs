@@ -3,10 +3,10 @@
 use std::path::Path;
 
 use crate::{
+    context::{Ctx, backends},
     domain::Time,
+    gate::{Readers, recover},
     journal::{EntryKind, Journal, ProgressLog, ProgressLogError, Record},
-    redbutton::{Readers, recover},
-    runtime::{backends, context::Ctx},
     sources::kube::KubeReader,
     tui::{Event, EventSender},
 };

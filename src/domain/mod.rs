@@ -83,6 +83,7 @@ pub use quantity::*;
 pub(crate) use recorder::{ReadSet, Recorder};
 pub(crate) use redacted::{redacted, without_query};
 pub(crate) use sort::{CompactSort, distinct, distinct_by};
+pub(crate) use subject::label;
 pub use subject::*;
 pub use text::*;
 pub use timestamp::*;

@@ -156,6 +156,17 @@ pub(crate) fn is_proxmox_kind(kind: &str) -> bool {
     matches!(kind, "lxc" | "qemu" | "storage" | "pve-node")
 }
 
+/// Names an object in a sentence, such as `PVC uploads`.
+pub(crate) fn label(object: &ObjectRef) -> String {
+    let kind = match object.kind.split('.').next().unwrap_or_default() {
+        "PersistentVolumeClaim" => "PVC",
+        "PersistentVolume" => "PV",
+        "CustomResourceDefinition" => "CRD",
+        kind => kind,
+    };
+    format!("{kind} {}", object.key.name)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -6,8 +6,8 @@ use tokio::task::{JoinError, spawn_blocking};
 
 use crate::{
     config::{Config, ConfigEditor, EditError, expand},
+    context::Ctx,
     gitops::{Checkout, GitError},
-    runtime::context::Ctx,
 };
 
 /// The reason why a checkout was not stored.

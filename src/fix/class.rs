@@ -3,9 +3,9 @@
 use super::{Fixer, application};
 use crate::{
     domain::{Kind, ObjectRef, edit::Proposal},
+    gate::git::PreparedFix,
     gitops::{Checkout, Patch},
     inventory::Inventory,
-    redbutton::git::PreparedFix,
 };
 
 impl Fixer {

@@ -23,7 +23,7 @@ use crate::{
         diagnosis::{Cause, Diagnosis, causes},
     },
     inventory::Inventory,
-    runtime::manifests::whole::readable,
+    snapshot::manifests::whole::readable,
 };
 
 /// The number of Applications whose histories are read for one cause.

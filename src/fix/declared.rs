@@ -9,9 +9,9 @@ use crate::{
         edit::FieldPath,
         json::{items, text},
     },
+    gate::InGit,
     gitops::{self, Target},
     inventory::Inventory,
-    redbutton::InGit,
 };
 
 const LAST_APPLIED: &str = "kubectl.kubernetes.io/last-applied-configuration";

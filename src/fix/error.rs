@@ -2,9 +2,9 @@
 
 use crate::{
     domain::ObjectRef,
+    fix::edits::{NoFix, guard::Unfit},
     gitops::{GitError, SourceError},
-    insight::fix::{NoFix, guard::Unfit},
-    runtime::manifests::whole::ReadFailure,
+    snapshot::manifests::whole::ReadFailure,
     sources::dump::DumpError,
 };
 
@@ -58,7 +58,7 @@ pub(crate) enum FixError {
     #[error("{} has no source in Git, and so no commits", .0.short())]
     NoHistory(ObjectRef),
     #[error(transparent)]
-    Check(#[from] crate::push_check::CheckError),
+    Check(#[from] crate::check::CheckError),
     #[error("interrupted: {0}")]
     Task(#[from] tokio::task::JoinError),
 }

@@ -3,25 +3,23 @@
 
 use super::{FixError, Fixer, application, checks};
 use crate::{
+    check::rules::{Changed, Syncs},
     domain::{
         BeforeAfter, Kind, ObjectRef,
         declared::manifest::{Rendered, is_rendered_as},
         edit::{PatchMethod, Proposal, RevertScope},
         fate::Fate,
+        label,
     },
+    fix::edits::{self, LossCheck, NoFix, TakenBack},
+    gate::git::PreparedFix,
     gitops::{
         Checkout, FileChange, Location, ManifestFile, Patch, PatchCheck, SourceError,
         comparison::Version,
     },
-    insight::{
-        admission::Admission,
-        fix::{self, LossCheck, NoFix, TakenBack},
-        push::{Changed, Syncs, label},
-        revisions::Undo,
-    },
+    insight::{admission::Admission, revisions::Undo},
     inventory::Inventory,
-    redbutton::git::PreparedFix,
-    runtime::manifests::whole::readable,
+    snapshot::manifests::whole::readable,
 };
 
 impl Fixer {
@@ -35,7 +33,7 @@ impl Fixer {
         let manifests = self.manifests(inventory, &objects).await?;
         let [workload, revision] =
             objects.map(|object| manifests.get(&object).ok_or(NoFix::Unreadable(object)));
-        let (earlier, fields) = fix::earlier_workload(undo, workload?, revision?)?;
+        let (earlier, fields) = edits::earlier_workload(undo, workload?, revision?)?;
         let own = application::managing(inventory, &undo.workload)?
             .ok_or_else(|| FixError::NoHistory(undo.workload.clone()))?;
         let wanted = earlier.clone();
@@ -55,7 +53,7 @@ impl Fixer {
                     .unwrap_or("it may have been set by hand, or in the Application")
             ))
         })?;
-        Ok(fix::for_undo(
+        Ok(edits::for_undo(
             inventory,
             undo,
             &earlier,

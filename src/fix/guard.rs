@@ -6,10 +6,11 @@ use tokio::task::spawn_blocking;
 use super::{FixError, Fixer, checks};
 use crate::{
     domain::{App, edit::Proposal},
+    fix::edits::guard::{self, Unfit},
+    gate::git::PreparedFix,
     gitops::WholeFile,
-    insight::fix::guard::{self, Unfit},
+    insight::volumes::guard::has_guard,
     inventory::Inventory,
-    redbutton::git::PreparedFix,
 };
 
 const FILE: &str = "redbutton-guard.yaml";
@@ -28,7 +29,7 @@ impl Fixer {
         app: &App,
         is_wanted: bool,
     ) -> Result<Option<PreparedFix>, FixError> {
-        if !guard::has_guard(app) {
+        if !has_guard(app) {
             self.check_may_deploy(inventory, app).await?;
         }
         let reference = app.reference();

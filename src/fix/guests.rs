@@ -4,12 +4,12 @@ use tokio::task::{JoinError, spawn_blocking};
 
 use super::{FixError, FixSubject, Fixer};
 use crate::{
+    context::{Ctx, subprocess::is_installed},
     domain::{AnsibleSources, Guest, ObjectRef, PlaybookRun, join_truncated},
+    fix::edits::NoFix,
+    gate::command::ANSIBLE_PLAYBOOK,
     gitops::{self, Location, ManifestFile, SourceError, ansible::NoRun},
-    insight::fix::NoFix,
     inventory::Inventory,
-    redbutton::command::ANSIBLE_PLAYBOOK,
-    runtime::{context::Ctx, subprocess::is_installed},
 };
 
 /// Maximum number of playbooks that the edit dialog names.

@@ -9,7 +9,7 @@ use super::{FixError, Fixer};
 use crate::{
     domain::ObjectRef,
     inventory::Inventory,
-    runtime::manifests::whole::{add_type, from_dump, read_live},
+    snapshot::manifests::whole::{add_type, from_dump, read_live},
 };
 
 impl Fixer {

@@ -6,6 +6,7 @@ mod checks;
 mod class;
 mod commits;
 mod declared;
+pub(crate) mod edits;
 mod error;
 mod files;
 mod guard;
@@ -23,24 +24,25 @@ use serde_json::Value;
 use tokio::task::spawn_blocking;
 
 use crate::{
+    check::Checker,
+    context::Ctx,
     domain::{
         ObjectRef, Time,
-        edit::{FieldPath, Proposal},
+        edit::{FieldPath, FieldValue, Proposal},
+    },
+    fix::edits::{Assignment, FixInput, NoFix},
+    gate::{
+        Rules,
+        git::{GitGate, PreparedFix},
     },
     gitops::{self, BuildCache, CacheMode, Checkouts, Location, SourceError, Target},
     insight::{
         commits::GitTrace,
         diagnosis::{Conclusion, Runbooks},
-        fix::{self, Assignment, FieldValue, FixInput, NoFix},
         policy::Finding,
     },
     inventory::Inventory,
-    push_check::Checker,
-    redbutton::{
-        Rules,
-        git::{GitGate, PreparedFix},
-    },
-    runtime::{context::Ctx, manifests::checkouts_of},
+    snapshot::manifests::checkouts_of,
     sources::kube::KubeReader,
 };
 
@@ -113,7 +115,7 @@ impl Fixer {
         self
     }
 
-    /// Proposes the fix for a problem. See [`fix::in_order`].
+    /// Proposes the fix for a problem. See [`edits::in_order`].
     pub(crate) async fn propose(
         &self,
         inventory: &Inventory,
@@ -129,16 +131,16 @@ impl Fixer {
         };
         let trace = self.trace_of(inventory, diagnosis, *index).await;
         let cause = diagnosis.causes.get(*index).ok_or(FixError::NoCause)?;
-        let forward = match fix::from_files(&trace, cause) {
+        let forward = match edits::from_files(&trace, cause) {
             Some(repair) => Ok(repair),
             None => edits.await,
         };
         let mut proposal = match forward {
-            Ok(forward) => fix::in_order(inventory, &trace, Ok(forward))?,
-            Err(FixError::NoFix(reason)) => fix::in_order(inventory, &trace, Err(reason))?,
+            Ok(forward) => edits::in_order(inventory, &trace, Ok(forward))?,
+            Err(FixError::NoFix(reason)) => edits::in_order(inventory, &trace, Err(reason))?,
             Err(err) => {
                 let reason = NoFix::Undecided(err.to_string());
-                fix::in_order(inventory, &trace, Err(reason)).or(Err(err))?
+                edits::in_order(inventory, &trace, Err(reason)).or(Err(err))?
             }
         };
         proposal.ends = Some((cause.runbook.clone(), cause.object.clone()));
@@ -179,7 +181,7 @@ impl Fixer {
         let objects = match subject {
             FixSubject::Cause(diagnosis, index) => {
                 let cause = diagnosis.causes.get(*index).ok_or(FixError::NoCause)?;
-                fix::objects_of_cause(inventory, diagnosis, cause)
+                edits::objects_of_cause(inventory, diagnosis, cause)
             }
             FixSubject::Finding(finding) => vec![finding.object.object()],
         };
@@ -198,9 +200,9 @@ impl Fixer {
             match subject {
                 FixSubject::Cause(diagnosis, index) => {
                     let cause = diagnosis.causes.get(*index).ok_or(FixError::NoCause)?;
-                    fix::for_cause(&input, diagnosis, cause)
+                    edits::for_cause(&input, diagnosis, cause)
                 }
-                FixSubject::Finding(finding) => fix::for_finding(&input, finding),
+                FixSubject::Finding(finding) => edits::for_finding(&input, finding),
             }
         };
         match proposed {
@@ -248,7 +250,7 @@ impl Fixer {
     ) -> Result<Proposal, FixError> {
         let manifests = self.declared_manifest(inventory, object).await?;
         let manifest = |object: &ObjectRef| manifests.get(object).cloned();
-        Ok(fix::for_values(inventory, &manifest, object, values, reason)?.chosen())
+        Ok(edits::for_values(inventory, &manifest, object, values, reason)?.chosen())
     }
 
     /// Like [`Self::propose_values`], for values as the user types them. With `replaced`, a value
@@ -262,7 +264,7 @@ impl Fixer {
     ) -> Result<Proposal, FixError> {
         let manifests = self.declared_manifest(inventory, object).await?;
         let manifest = |object: &ObjectRef| manifests.get(object).cloned();
-        Ok(fix::for_assignments(inventory, &manifest, object, assignments, replaced)?.chosen())
+        Ok(edits::for_assignments(inventory, &manifest, object, assignments, replaced)?.chosen())
     }
 
     /// Proposes the reclaim policy Retain for a StorageClass.
@@ -273,7 +275,7 @@ impl Fixer {
     ) -> Result<Proposal, FixError> {
         let manifests = self.declared_manifest(inventory, class).await?;
         let manifest = |object: &ObjectRef| manifests.get(object).cloned();
-        Ok(fix::for_class(inventory, &manifest, class)?)
+        Ok(edits::for_class(inventory, &manifest, class)?)
     }
 
     /// Reads the manifest of an object, or of the workload that generates it.
@@ -285,7 +287,7 @@ impl Fixer {
         if &*object.kind == "Secret" {
             return Err(FixError::Secret);
         }
-        let declared = [fix::declared_object(inventory, object)];
+        let declared = [edits::declared_object(inventory, object)];
         self.manifests(inventory, &declared).await
     }
 
@@ -302,7 +304,7 @@ impl Fixer {
             return Err(FixError::Secret);
         }
         let live = self.live_object(inventory, &proposal.object).await?;
-        fix::check_template(&proposal, &live.manifest)?;
+        edits::check_template(&proposal, &live.manifest)?;
         let manifest = live.manifest.clone();
         let app = live.application.as_ref();
         let app = app.map(|(app, _)| app.clone());

@@ -5,9 +5,9 @@ use futures::FutureExt;
 use super::{FixError, Fixer};
 use crate::{
     domain::edit::{PatchMethod, Proposal},
-    insight::fix::NoFix,
+    fix::edits::NoFix,
+    gate::git::PreparedFix,
     inventory::Inventory,
-    redbutton::git::PreparedFix,
 };
 
 const NO_DEFAULT: &str =

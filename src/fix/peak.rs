@@ -2,9 +2,9 @@
 
 use super::{FixSubject, Fixer};
 use crate::{
-    insight::fix::{Peak, peak_query},
+    context::monitoring::prometheus,
+    fix::edits::{Peak, peak_query},
     inventory::Inventory,
-    runtime::monitoring::prometheus,
     sources::monitoring::MonitoringError,
 };
 

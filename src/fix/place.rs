@@ -3,11 +3,9 @@
 use super::{FixError, FixSubject, Fixer};
 use crate::{
     domain::edit::{FieldPath, Proposal},
+    fix::edits::{NoFix, declared_object},
     gitops::{Location, SourceError},
-    insight::{
-        commits::SyncDefect,
-        fix::{NoFix, declared_object},
-    },
+    insight::commits::SyncDefect,
     inventory::Inventory,
 };
 

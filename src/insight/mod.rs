@@ -35,23 +35,17 @@
 
 pub(crate) mod addresses;
 pub(crate) mod admission;
-pub mod advise;
 pub(crate) mod alerts;
+pub(crate) mod argocd_version;
 pub mod capacity;
 pub(crate) mod commits;
 pub mod diagnosis;
-pub(crate) mod draft;
-pub(crate) mod evidence;
-pub(crate) mod fix;
-mod fuse;
+pub(crate) mod fuse;
 pub(crate) mod graph;
 pub(crate) mod health;
 pub mod incidents;
 pub mod policy;
-pub(crate) mod push;
 pub(crate) mod revisions;
-pub(crate) mod scaffold;
-pub(crate) mod suggestion;
 pub mod symptoms;
 pub mod timeline;
 pub(crate) mod trends;

@@ -2,7 +2,6 @@
 
 mod age;
 pub mod argocd;
-pub(crate) mod assistant;
 pub(crate) mod config_data;
 pub mod dump;
 pub(crate) mod first_contact;

@@ -200,7 +200,7 @@ pub(crate) fn client_config(
 
 /// Like [`client_config`], trusting the system roots and `authorities`. If there are none at all,
 /// plain HTTP still works.
-pub(super) fn client_config_adding(
+pub(crate) fn client_config_adding(
     authorities: Vec<CertificateDer<'static>>,
 ) -> Result<(ClientConfig, CertificateRejection), TlsError> {
     let mut roots = system_roots();
@@ -218,7 +218,7 @@ pub(super) fn client_config_only(
 }
 
 /// Returns the innermost cause of a failed request, which unlike the error itself has no URL.
-pub(super) fn root_cause(err: &reqwest::Error) -> String {
+pub(crate) fn root_cause(err: &reqwest::Error) -> String {
     let causes = std::iter::successors(std::error::Error::source(err), |cause| cause.source());
     causes
         .last()

@@ -38,6 +38,7 @@ use super::{
 };
 use crate::{
     domain::{CompactSort, ObjectRef, Profile, Text, Time},
+    gate::{Glass, ReadOnly, Rules, reveal::Revealed},
     insight::{
         alerts::Alerts,
         incidents::Scan,
@@ -46,7 +47,6 @@ use crate::{
     inventory::Inventory,
     journal::{Record, Registry},
     mask::RowScanner,
-    redbutton::{Glass, ReadOnly, Rules, reveal::Revealed},
 };
 
 /// The data source that the console was started with.

@@ -20,21 +20,21 @@ use super::{
     totals::{Totals, TotalsJob},
 };
 use crate::{
+    assistant::evidence::EvidenceBundle,
     domain::{AppDetails, ObjectRef, Profile, Text, Time},
+    gate::{
+        Authorized, DryRun, GitLookup, GitWay, Glass, OperationPlan, Outcome, PlanInputs, Settled,
+        Work,
+        command::{Assessment, ClearedCommand, Judgement},
+        requests::Arrival,
+    },
     insight::{
-        evidence::EvidenceBundle,
         incidents::{Scan, life::IncidentLog},
         policy,
         timeline::TimedChange,
     },
     inventory::{Inventory, Keeping, MonitoringUpdate, Supplement, Update},
     journal::{Record, Registry},
-    redbutton::{
-        Authorized, DryRun, GitLookup, GitWay, Glass, OperationPlan, Outcome, PlanInputs, Settled,
-        Work,
-        command::{Assessment, ClearedCommand, Judgement},
-        requests::Arrival,
-    },
 };
 
 /// Work that the UI asks the console to do.

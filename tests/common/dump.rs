@@ -2,7 +2,10 @@
 
 use std::path::Path;
 
-use redbutton::internal::{domain::Time, sources::dump::{Dump, read}};
+use redbutton::internal::{
+    domain::Time,
+    sources::dump::{Dump, read},
+};
 
 /// Reads the dump.
 pub fn dump() -> Dump {

@@ -5,7 +5,17 @@ use std::{path::Path, time::Duration};
 use crossterm::event::{KeyCode, KeyEvent};
 use futures::FutureExt;
 use ratatui::{Terminal, backend::TestBackend, buffer::Buffer};
-use redbutton::internal::{cli::{Ctx, Globals}, config::profile, insight::{diagnosis::DiagnosisInput, incidents::{Scan, survey}}, sources::dump::Dump, tui::{App, Event, Job, Keymap, StartMode, Theme, apply, masked_view}, workflows::replan::plan_again};
+use redbutton::internal::{
+    changes::replan::plan_again,
+    config::profile,
+    context::{Ctx, Globals},
+    insight::{
+        diagnosis::DiagnosisInput,
+        incidents::{Scan, survey},
+    },
+    sources::dump::Dump,
+    tui::{App, Event, Job, Keymap, StartMode, Theme, apply, masked_view},
+};
 
 use crate::common::{
     dump::{dump, now},
@@ -14,7 +24,12 @@ use crate::common::{
 
 /// Returns a built-in theme.
 pub fn theme(name: &str) -> Theme {
-    Theme::named(name, Path::new("none"), redbutton::internal::tui::Background::Dark).unwrap()
+    Theme::named(
+        name,
+        Path::new("none"),
+        redbutton::internal::tui::Background::Dark,
+    )
+    .unwrap()
 }
 
 /// Returns an app on the dump, with a completed scan.

@@ -2,9 +2,10 @@
 
 use crate::{
     cli::output::listing::{entry, paragraph},
+    context::Ctx,
     domain::CompactSort,
-    redbutton::{NamedAction, Tier, named_actions},
-    runtime::{context::Ctx, exit::Exit, print::say},
+    gate::{NamedAction, Tier, named_actions},
+    output::{exit::Exit, print::say},
     text::width,
 };
 

@@ -4,7 +4,7 @@ use clap::{Args, Command};
 
 use crate::{
     cli::help,
-    runtime::{exit::Exit, print::print_with},
+    output::{exit::Exit, print::print_with},
 };
 
 /// Print shell completions.

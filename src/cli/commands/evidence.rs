@@ -4,16 +4,16 @@ use clap::{Args, ValueEnum};
 use serde_json::json;
 
 use crate::{
+    assistant::collect,
     cli::{output::reads, subject},
-    runtime::{
-        context::Ctx,
+    context::Ctx,
+    output::{
         exit::Exit,
         print::{complain, say},
-        runbooks,
-        snapshot::gather_for_diagnosis,
     },
+    snapshot::gather_for_diagnosis,
     sources::{config_data::SecretAccess, proxmox::HostReads},
-    workflows::evidence,
+    stores::runbooks,
 };
 
 /// Options of `evidence`.
@@ -47,7 +47,7 @@ pub(crate) async fn run(
     let mut snapshot =
         gather_for_diagnosis(&ctx.showing(HostReads::for_kind(&subject.kind)), secrets).await?;
     let object = subject::find(ctx, &mut snapshot, &subject).await?;
-    let Some(evidence) = evidence::collect(ctx, &mut snapshot, &runbooks, &object).await else {
+    let Some(evidence) = collect::collect(ctx, &mut snapshot, &runbooks, &object).await else {
         complain!("redbutton: {object} not found");
         return Err(Exit::Unreadable);
     };

@@ -3,8 +3,8 @@
 use crate::{
     cli::output::{listing::paragraph, table::Grid},
     console::keymap::{bind_actions, load_commands},
-    runtime::{
-        context::Ctx,
+    context::Ctx,
+    output::{
         exit::Exit,
         print::{complain, say},
     },

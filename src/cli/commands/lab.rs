@@ -6,7 +6,7 @@ use clap::{Args, Subcommand};
 
 use crate::{
     lab::{self, Options, PveRelease, PveSetup, Scale, Selection},
-    runtime::{
+    output::{
         exit::Exit,
         print::{complain, say},
     },

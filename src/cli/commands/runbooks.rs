@@ -5,14 +5,14 @@ use std::path::{Path, PathBuf};
 use clap::Subcommand;
 
 use crate::{
+    context::Ctx,
     domain::counted,
     insight::diagnosis::{LOG_TOPICS, Runbook, Runbooks, parse_runbooks},
-    runtime::{
-        context::Ctx,
+    output::{
         exit::Exit,
         print::{complain, say},
-        runbooks,
     },
+    stores::runbooks,
 };
 
 /// Subcommands of `runbooks`.

@@ -3,25 +3,25 @@
 use clap::{Args, ValueEnum};
 use serde_json::json;
 
-use crate::cli::namespace;
 use crate::{
     cli::{
+        namespace,
         output::{
             reads,
             timeline::{change_line, suspect_line},
         },
         subject,
     },
+    context::Ctx,
     domain::{Kind, Subject},
     insight::timeline::{Suspect, TimedChange, suspect, timeline},
     inventory::Inventory,
-    runtime::{
-        context::Ctx,
+    output::{
         exit::Exit,
-        journal,
         print::{complain, say},
-        snapshot::gather,
     },
+    snapshot::gather,
+    stores::journal,
 };
 
 /// Options of `timeline`.

@@ -2,13 +2,16 @@
 //! something or the configuration raises its tier. Then a text must be typed. A push whose check fails is asked about too.
 
 use crate::{
+    changes::writer::executor,
     cli::confirm::{self, ConfirmError, Reviewed},
+    context::Ctx,
     fix::Fixer,
-    redbutton::{
+    gate::{
         NotStarted,
         git::{ClusterState, GitChange, GitChangeError, GitGate, GitOutcome, PreparedFix, execute},
     },
-    runtime::{context::Ctx, snapshot::gather, terminal::user, writer::executor},
+    output::terminal::user,
+    snapshot::gather,
 };
 
 /// The reason why the change was not made.

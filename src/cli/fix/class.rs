@@ -5,9 +5,10 @@ use crate::{
         unattended::{self, NotAttempted},
         volume_operation::inputs,
     },
+    context::Ctx,
     domain::ObjectRef,
-    redbutton::{OperationPlan, Outcome, Rules, operation::Operation},
-    runtime::{context::Ctx, snapshot::Snapshot},
+    gate::{OperationPlan, Outcome, Rules, operation::Operation},
+    snapshot::Snapshot,
 };
 
 /// The reason why a class does not get what its patch says.

@@ -12,26 +12,25 @@ use clap::{Args, ValueEnum};
 
 use crate::{
     cli::subject,
+    context::{Ctx, DEMO_CHECKOUT_ONLY},
     domain::{Kind, ObjectRef, edit::Proposal},
-    fix::{FixError, FixSubject, Fixer},
-    gitops::Location,
-    insight::{
-        diagnosis::Runbooks,
-        fix::{Assignment, ValueError},
-        volumes::keeping::class::{deletes_volumes, is_left_forced},
+    fix::{
+        FixError, FixSubject, Fixer,
+        edits::{Assignment, ValueError},
     },
-    redbutton::{
+    gate::{
         Outcome,
         git::{GitChange, GitChangeError, PreparedFix},
     },
-    runtime::{
-        context::{Ctx, DEMO_CHECKOUT_ONLY},
-        exit::Exit,
-        print::complain,
-        runbooks,
-        snapshot::{Snapshot, gather_for_diagnosis},
+    gitops::Location,
+    insight::{
+        diagnosis::Runbooks,
+        volumes::keeping::class::{deletes_volumes, is_left_forced},
     },
+    output::{exit::Exit, print::complain},
+    snapshot::{Snapshot, gather_for_diagnosis},
     sources::{config_data::SecretAccess, proxmox::HostReads},
+    stores::runbooks,
 };
 use change::NotMade;
 use print::Report;

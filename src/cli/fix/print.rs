@@ -9,13 +9,13 @@ use crate::{
         ObjectRef,
         edit::{EditOp, FieldEdit, Proposal},
     },
-    gitops::Location,
-    inventory::Inventory,
-    redbutton::{
+    gate::{
         Outcome,
         git::{GitOutcome, PreparedFix},
     },
-    runtime::print::{complain, say},
+    gitops::Location,
+    inventory::Inventory,
+    output::print::{complain, say},
     text::{clean, shell_word},
 };
 

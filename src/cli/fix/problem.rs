@@ -3,11 +3,12 @@
 use std::path::Path;
 
 use crate::{
+    context::Ctx,
     domain::{Kind, ObjectRef},
     fix::{FixSubject, Fixer},
     insight::{diagnosis::Runbooks, policy::Finding},
-    runtime::{context::Ctx, snapshot::Snapshot},
-    workflows::{investigate::diagnose_with, policy::evaluate_with_repo},
+    investigation::{diagnose_with, policy::evaluate_with_repo},
+    snapshot::Snapshot,
 };
 
 /// The reason why no single problem was chosen.

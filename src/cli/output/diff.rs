@@ -1,7 +1,7 @@
 //! Prints a patch.
 
 use crate::{
-    runtime::print::{print_with, say},
+    output::print::{print_with, say},
     text::clean,
 };
 use std::io::{self, IsTerminal};

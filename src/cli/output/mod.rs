@@ -12,6 +12,6 @@ pub(super) mod timeline;
 pub(super) mod unread_logs;
 
 pub(super) use crate::{
-    runtime::output::{ALL_IN_JSON, capacity, forecasts, reads, table},
+    output::{ALL_IN_JSON, capacity, forecasts, reads, table},
     text::markdown,
 };

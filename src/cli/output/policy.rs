@@ -6,7 +6,7 @@ use crate::{
     cli::output::markdown,
     domain::CompactSort,
     insight::policy::{Finding, Judgement, Severity},
-    runtime::manifests::{Located, Source},
+    snapshot::manifests::{Located, Source},
     text::clean,
 };
 

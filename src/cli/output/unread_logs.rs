@@ -2,7 +2,7 @@
 
 use crate::{
     cli::output::scope::Unchecked, domain::counted, insight::diagnosis::unread_ready_workloads,
-    runtime::snapshot::Snapshot,
+    snapshot::Snapshot,
 };
 
 /// Counts the ready workloads without a log.

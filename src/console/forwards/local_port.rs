@@ -5,7 +5,7 @@ use std::{
     net::{IpAddr, Ipv4Addr, TcpListener},
 };
 
-use crate::redbutton::command::PortForward;
+use crate::gate::command::PortForward;
 
 /// The lowest port that needs no privileges.
 const FIRST_UNPRIVILEGED: u16 = 1024;

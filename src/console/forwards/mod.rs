@@ -9,11 +9,11 @@ use futures::StreamExt;
 use tokio::sync::oneshot;
 
 use crate::{
-    redbutton::command::PortForward,
-    runtime::{
-        context::Ctx,
+    context::{
+        Ctx,
         subprocess::{self, Process},
     },
+    gate::command::PortForward,
     tui::{Event, EventSender, ForwardEvent, ForwardRequest},
 };
 use output::{Output, Transcript};

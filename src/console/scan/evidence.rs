@@ -9,7 +9,7 @@ use crate::{
     domain::{CompactSort, ContainerState, LogBook, LogKey, LogSize, Pod, Text, Time},
     insight::diagnosis::{Reads, recompute_delay},
     inventory::{DetailKey, Details, Inventory},
-    runtime::fetcher::{Answers, Batch},
+    snapshot::fetcher::{Answers, Batch},
 };
 
 /// Time after which the log of a running container, or a log that could not be read, is fetched

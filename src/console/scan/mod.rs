@@ -10,6 +10,7 @@ use std::{
 };
 
 use crate::{
+    context::Ctx,
     domain::{Freshness, Kind, LogBook, Object, ObjectRef, Time},
     fix::Fixer,
     insight::{
@@ -20,11 +21,12 @@ use crate::{
         incidents::{Cache, CpuShare, Scan, Slice},
     },
     inventory::Inventory,
+    investigation::{QUICK_INCIDENTS, THOROUGH_INCIDENTS},
     journal::History,
-    runtime::{context::Ctx, fetcher::fetch, journal},
+    snapshot::fetcher::fetch,
     sources::{config_data::SecretAccess, kube::KubeReader},
+    stores::journal,
     tui::{Event, EventSender},
-    workflows::investigate::{QUICK_INCIDENTS, THOROUGH_INCIDENTS},
 };
 use evidence::{EvidenceCache, Needs};
 use thread::{ScanThread, cpu_time};

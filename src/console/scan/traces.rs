@@ -14,7 +14,7 @@ use crate::{
     fix::{Fixer, applications_of},
     insight::{commits::GitTrace, diagnosis::Conclusion, incidents::Scan},
     inventory::Inventory,
-    workflows::investigate::QUICK_INCIDENTS,
+    investigation::QUICK_INCIDENTS,
 };
 
 /// The time after which a history with a gap is read again, for a diagnosis on screen. The user may have pulled.

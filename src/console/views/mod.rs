@@ -7,7 +7,8 @@ use super::{
     session::{Session, interrupted_changes},
 };
 use crate::{
-    runtime::{context::Ctx, exit::Exit, print::complain},
+    context::Ctx,
+    output::{exit::Exit, print::complain},
     tui::{App, is_built_in_view},
 };
 

@@ -1,8 +1,10 @@
 //! Typed edits to a manifest, independent of the file that holds it.
 
 mod apply;
+mod field_value;
 mod parse;
 mod proposal;
+mod repair;
 mod text;
 
 use std::fmt;
@@ -11,8 +13,10 @@ use serde_json::Value;
 
 pub(crate) use self::{
     apply::EditError,
+    field_value::FieldValue,
     parse::PathError,
     proposal::{PatchMethod, PathEdit, Proposal, Revert, RevertScope, SourceRepair},
+    repair::Repair,
     text::replace_within,
 };
 

@@ -3,6 +3,7 @@
 //! [`fate`] follows Argo CD 3.4. Its cases are in `tests/fixtures/sync/fates.yaml`, which a test also
 //! gives to the real Argo CD.
 
+mod app_sync;
 mod difference;
 mod options;
 mod policy;
@@ -10,6 +11,7 @@ mod policy;
 mod tests;
 
 pub(crate) use self::{
+    app_sync::AppSync,
     difference::is_in_sync,
     options::{ObjectOptions, Role, SYNC_OPTIONS, is_skipped},
     policy::{APP_FINALIZER, Step, SyncFlags, SyncPolicy, cascades},

@@ -9,21 +9,21 @@ use super::{
     record, revisions_of,
 };
 use crate::{
+    check::{
+        Checker,
+        rules::{CheckKind, ObjectResult, Severity, Syncs},
+    },
     domain::{
         Kind,
         declared::manifest::{namespace, object_of},
         edit::{EditError, Proposal},
+        fate::AppSync,
     },
-    fix::FixError,
+    fix::{FixError, edits::LossCheck},
+    gate::git::PreparedFix,
     gitops::comparison::AppScope,
-    insight::{
-        admission::Admission,
-        fix::LossCheck,
-        push::{AppSync, CheckKind, ObjectResult, Severity, Syncs},
-    },
+    insight::admission::Admission,
     inventory::Inventory,
-    push_check::Checker,
-    redbutton::git::PreparedFix,
 };
 
 /// Adds what its edits take away from the live object to a proposal.

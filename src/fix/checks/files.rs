@@ -2,15 +2,15 @@
 
 use super::{ends_cause, is_in_deleted_namespace, record, revisions_of};
 use crate::{
+    check::{
+        Checker,
+        rules::{CheckKind, Syncs},
+    },
     domain::edit::PatchMethod,
     fix::FixError,
+    gate::git::PreparedFix,
     gitops::comparison::AppScope,
-    insight::{
-        admission::Admission,
-        push::{CheckKind, Syncs},
-    },
-    push_check::Checker,
-    redbutton::git::PreparedFix,
+    insight::admission::Admission,
 };
 
 /// The name under which the result is recorded.

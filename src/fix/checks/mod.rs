@@ -5,18 +5,18 @@ mod files;
 mod other_apps;
 
 use crate::{
+    check::{
+        Checker,
+        rules::{CheckKind, Syncs},
+    },
     domain::ObjectRef,
+    gate::git::PreparedFix,
     gitops::{
         Checkout, FileChange, Patch, PatchCheck, SourceError,
         comparison::{Branch, IfUnfollowed, Revisions, Version},
     },
-    insight::{
-        admission::Admission,
-        push::{CheckKind, Syncs},
-    },
+    insight::admission::Admission,
     inventory::Inventory,
-    push_check::Checker,
-    redbutton::git::PreparedFix,
 };
 
 pub(super) use edit::{check_patch, check_proposal, with_losses};

@@ -4,18 +4,18 @@ use serde_json::Value;
 
 use super::record;
 use crate::{
-    domain::{Kind, ObjectRef, distinct, join_truncated},
+    check::{
+        Checker,
+        rules::{CheckKind, ObjectResult},
+    },
+    domain::{Kind, ObjectRef, distinct, fate::AppSync, join_truncated},
     fix::FixError,
+    gate::git::PreparedFix,
     gitops::{
         PatchCheck,
         comparison::{AppDiff, Built, Presence},
     },
-    insight::{
-        admission::Admission,
-        push::{AppSync, CheckKind, ObjectResult},
-    },
-    push_check::Checker,
-    redbutton::git::PreparedFix,
+    insight::admission::Admission,
 };
 
 /// The most Applications that one line names.

@@ -8,8 +8,8 @@ use crate::{
         BeforeAfter, ObjectRef, Side, Time,
         declared::manifest::{Rendered, is_rendered_as},
         distinct,
-        edit::{FieldPath, PathEdit},
-        join_truncated, short_revision,
+        edit::{FieldPath, PathEdit, Repair},
+        join_truncated, label, short_revision,
     },
     insight::{
         diagnosis::{
@@ -17,7 +17,6 @@ use crate::{
             confidence,
         },
         incidents::Incident,
-        push::{Repair, label},
         revisions::diff,
     },
     mask::{Masked, sanitize},

@@ -4,17 +4,15 @@ use serde_json::{Value, json};
 
 use super::*;
 use crate::{
+    check::rules::future::empty_cluster,
     domain::{
         App, BeforeAfter, Claim, Deployed, Freshness, Key, Kind, Meta, Object, ObjectRef, Time,
         Volume,
         declared::manifest::{Rendered, object_of},
         edit::{PatchMethod, Proposal},
     },
-    insight::{
-        diagnosis::{Cause, Diagnosis, Evidence, Fix, Origin},
-        fix::{NoFix, in_order},
-        push::future::empty_cluster,
-    },
+    fix::edits::{NoFix, in_order},
+    insight::diagnosis::{Cause, Diagnosis, Evidence, Fix, Origin},
     inventory::{Inventory, Update},
 };
 

@@ -4,11 +4,9 @@ use serde_json::{Value, json};
 
 use super::{Relation::*, *};
 use crate::{
+    assistant::evidence::Collector,
     domain::{Key, LogKey, Profile},
-    insight::{
-        diagnosis::{DiagnosisInput, Inputs, Recording, Runbooks, diagnose},
-        evidence::Collector,
-    },
+    insight::diagnosis::{DiagnosisInput, Inputs, Recording, Runbooks, diagnose},
     inventory::{ObjectChange, Update},
     sources::dump::{self, Dump},
 };

@@ -110,8 +110,7 @@ pub async fn follow(
         };
         if !installation.parts.is_idle() && Instant::now() < deadline {
             send_by = Some(deadline);
-        } else if !reporter.send_state(current).await
-        {
+        } else if !reporter.send_state(current).await {
             return;
         }
     }

@@ -4,8 +4,8 @@ use serde_json::json;
 
 use crate::{
     domain::{Alert, ObjectRef},
+    gate::operation::silence::SilenceDraft,
     insight::alerts::{LinkedAlert, is_alert},
-    redbutton::operation::silence::SilenceDraft,
     text::fit,
     tui::{
         app::{App, Screen},

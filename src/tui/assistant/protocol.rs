@@ -3,8 +3,9 @@
 use std::{path::PathBuf, sync::Arc};
 
 use crate::{
+    assistant::{draft::Draft, suggestion::Suggestion},
     domain::{ObjectRef, Time},
-    insight::{diagnosis::Runbooks, draft::Draft, suggestion::Suggestion},
+    insight::diagnosis::Runbooks,
     inventory::Inventory,
 };
 

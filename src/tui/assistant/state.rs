@@ -2,11 +2,9 @@
 
 use super::protocol::{Disclosure, ModelSetup, OfferedModel, SavedDraft};
 use crate::{
+    assistant::suggestion::{Command, ObjectStatus, Suggestion},
     domain::{ObjectRef, Time, edit::Proposal},
-    insight::{
-        incidents::Incident,
-        suggestion::{Command, ObjectStatus, Suggestion},
-    },
+    insight::incidents::Incident,
 };
 
 /// A question about one object, from its evidence to a draft runbook.

@@ -10,7 +10,7 @@ use super::{
     view::{Content, plain, verbatim},
 };
 use crate::{
-    insight::suggestion::{EditStatus, ObjectStatus, Quote, Risk, Suggestion},
+    assistant::suggestion::{EditStatus, ObjectStatus, Quote, Risk, Suggestion},
     tui::{
         app::App, fix::view::section, keymap::action::Act, modal::confirm::dialog::MarkedLine,
         theme::Theme, widgets::rule,

@@ -14,7 +14,7 @@ use super::{
     suggestion_view,
 };
 use crate::{
-    insight::suggestion::LABEL,
+    assistant::suggestion::LABEL,
     text::{age, clean, clean_whole, row},
     tui::{
         app::App,

@@ -15,7 +15,7 @@ use super::{
 };
 use crate::{
     domain::Kind,
-    redbutton::command::is_known_tool,
+    gate::command::is_known_tool,
     text::{clean, width},
     tui::{
         app::{App, Screen},

@@ -2,11 +2,11 @@
 
 use crate::{
     domain::{Kind, ObjectRef},
+    gate::operation::Operation,
     insight::{
         alerts::is_alert,
         diagnosis::{ASK, Cause, Via, certainty::Certainty},
     },
-    redbutton::operation::Operation,
     tui::{
         alerts,
         app::{App, Screen},

@@ -2,7 +2,7 @@
 
 use crate::{
     domain::{CompactSort, Time},
-    redbutton::{OperationPlan, Outcome},
+    gate::{OperationPlan, Outcome},
 };
 
 /// Seconds that an outcome stays visible: after a success, and after a failure.

@@ -9,7 +9,7 @@ use ratatui::{
 
 use super::tray::{State, TrayEntry};
 use crate::{
-    redbutton::Outcome,
+    gate::Outcome,
     text::{clean, fit, seconds, width, wrap_within},
     tui::{app::App, keymap::action::Act},
 };

@@ -1,8 +1,8 @@
 //! The key that copies the evidence for an object to the clipboard.
 
 use crate::{
+    assistant::evidence::EvidenceBundle,
     domain::counted,
-    insight::evidence::EvidenceBundle,
     tui::{
         app::{App, Screen},
         channel::Job,

@@ -3,6 +3,10 @@
 
 use crate::{
     domain::{Claim, Kind, Object, ObjectRef, Volume, distinct},
+    gate::{
+        SyncOptions,
+        operation::{AppOperation, Operation, keep::cluster},
+    },
     insight::{
         diagnosis::{Cause, causes},
         volumes::{
@@ -14,10 +18,6 @@ use crate::{
         },
     },
     inventory::Inventory,
-    redbutton::{
-        SyncOptions,
-        operation::{AppOperation, Operation, keep::cluster},
-    },
     tui::{
         app::{App, Screen},
         modal::{argocd_forms, operation},

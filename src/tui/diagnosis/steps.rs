@@ -7,8 +7,8 @@ use super::{
     state::{Guide, commands},
 };
 use crate::{
+    gate::command::judge_line,
     insight::diagnosis::Cause,
-    redbutton::command::judge_line,
     text::{clean, fit},
     tui::{
         app::{App, Screen},

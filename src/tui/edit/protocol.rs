@@ -2,9 +2,9 @@
 
 use crate::{
     domain::ObjectRef,
+    gate::git::{AllowedEdit, EditOutcome},
     gitops::ManifestFile,
     inventory::Inventory,
-    redbutton::git::{AllowedEdit, EditOutcome},
 };
 
 pub(crate) enum EditRequest {

@@ -8,12 +8,12 @@ use super::{
 };
 use crate::{
     domain::ObjectRef,
-    gitops::ManifestFile,
-    redbutton::{
+    gate::{
         GlassError, ImpactLevel, ImpactLine,
         command::{Judgement, edited_object},
         git::GitGate,
     },
+    gitops::ManifestFile,
     tui::{
         app::App,
         channel::Job,

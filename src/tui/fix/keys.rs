@@ -7,11 +7,11 @@ use super::{
     value,
 };
 use crate::{
-    gitops::ManifestFile,
-    redbutton::{
+    gate::{
         git::{GitChange, GitGate, PreparedFix},
         operation::{AppOperation, Operation},
     },
+    gitops::ManifestFile,
     tui::{
         app::App,
         edit,

@@ -3,14 +3,17 @@
 use std::{path::PathBuf, sync::Arc};
 
 use crate::{
-    domain::{ObjectRef, Time, edit::Proposal},
-    gitops::{Location, ManifestFile},
-    insight::{diagnosis::Conclusion, fix::FieldValue, policy::Finding, revisions::Undo},
-    inventory::Inventory,
-    redbutton::{
+    domain::{
+        ObjectRef, Time,
+        edit::{FieldValue, Proposal},
+    },
+    gate::{
         Authorized, Change,
         git::{GitChange, GitGate, GitOutcome, GitPlan, PreparedFix},
     },
+    gitops::{Location, ManifestFile},
+    insight::{diagnosis::Conclusion, policy::Finding, revisions::Undo},
+    inventory::Inventory,
 };
 
 /// What is to be fixed.

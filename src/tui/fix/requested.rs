@@ -7,7 +7,7 @@ use super::{
 };
 use crate::{
     domain::ObjectRef,
-    redbutton::requests::{RequestOutcome, RequestedFix, Ticket},
+    gate::requests::{RequestOutcome, RequestedFix, Ticket},
     tui::app::{App, Screen},
 };
 

@@ -3,9 +3,9 @@
 use super::protocol::Problem;
 use crate::{
     domain::{ObjectRef, edit::Proposal},
+    gate::git::PreparedFix,
     gitops::Location,
     insight::incidents::Incident,
-    redbutton::git::PreparedFix,
 };
 
 /// A fix, from its proposal to the end of the problem.

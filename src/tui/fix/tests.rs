@@ -16,16 +16,16 @@ use crate::{
         Time,
         edit::{EditOp, FieldEdit, FieldPath, Proposal},
     },
+    gate::{
+        Glass, Outcome, Rules,
+        git::{GitOutcome, PreparedFix},
+    },
     gitops::{FileChange, Location, Patch, PatchCheck},
     insight::{
         diagnosis::{Cause, Diagnosis},
         incidents::{Incident, Scan, Severity},
     },
     inventory::Update,
-    redbutton::{
-        Glass, Outcome, Rules,
-        git::{GitOutcome, PreparedFix},
-    },
     tui::{
         App, Background, Keymap, StartMode, Theme,
         app::Screen,
@@ -237,7 +237,7 @@ async fn ask_to_commit(app: &mut App) {
     else {
         panic!("no commit was planned");
     };
-    let cluster = crate::redbutton::git::ClusterState::unread();
+    let cluster = crate::gate::git::ClusterState::unread();
     let plan = gate.plan(change, &fix, &cluster).await.unwrap();
     reply(app, id, Ok(FixResult::Planned(Box::new(plan))));
 }

@@ -8,15 +8,15 @@ use super::{
 };
 use crate::{
     domain::{Kind, ObjectRef, edit::Proposal},
+    gate::{
+        self, Authorized, Outcome,
+        git::{GitChange, GitOutcome, GitPlan},
+        operation::Operation,
+    },
     gitops::{Location, ManifestFile},
     insight::{
         diagnosis::Conclusion, incidents::Incident, revisions::Undo,
         volumes::keeping::class::needs_fix,
-    },
-    redbutton::{
-        self, Authorized, Outcome,
-        git::{GitChange, GitOutcome, GitPlan},
-        operation::Operation,
     },
     tui::{
         app::{App, Screen},
@@ -245,7 +245,7 @@ pub(crate) fn on_reply(app: &mut App, FixReply { id, result }: FixReply) {
         }
         Ok(FixResult::Planned(plan)) if is_shown && app.modal.is_none() => {
             app.close_overlays();
-            confirm::open(app, plan.any(redbutton::Work::Git), Opener::Fix(id))
+            confirm::open(app, plan.any(gate::Work::Git), Opener::Fix(id))
         }
         Ok(FixResult::Open {
             reason,

@@ -14,7 +14,7 @@ use super::{
     steps::{Mark, steps},
 };
 use crate::{
-    redbutton::git::PreparedFix,
+    gate::git::PreparedFix,
     text::clean,
     tui::{
         app::App,

@@ -17,7 +17,7 @@ use super::{
 };
 use crate::{
     domain::{ObjectRef, counted},
-    redbutton::command::{Judgement, PortForward, runs_freely},
+    gate::command::{Judgement, PortForward, runs_freely},
 };
 use protocol::{ForwardEvent, ForwardRequest};
 use state::{Forward, State};

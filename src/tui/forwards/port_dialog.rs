@@ -5,7 +5,7 @@ use ratatui::text::{Line, Span};
 
 use super::{NOT_LIVE, ports, start, state::PortDialog};
 use crate::{
-    redbutton::command::PortForward,
+    gate::command::PortForward,
     text::pad,
     tui::{
         app::{App, StartMode},

@@ -1,6 +1,6 @@
 //! The requests and replies about port-forwards.
 
-use crate::redbutton::command::PortForward;
+use crate::gate::command::PortForward;
 
 /// A request about the forward with an ID.
 pub(crate) enum ForwardRequest {

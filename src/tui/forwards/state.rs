@@ -1,6 +1,6 @@
 //! State of the port-forwards and of their dialogs.
 
-use crate::{domain::Time, redbutton::command::PortForward, tui::widgets::Caret};
+use crate::{domain::Time, gate::command::PortForward, tui::widgets::Caret};
 
 /// A port-forward that runs or has failed.
 pub(crate) struct Forward {

@@ -2,7 +2,7 @@
 
 use crate::{
     domain::ObjectRef,
-    redbutton::operation::{AppOperation, NodeOperation, Operation},
+    gate::operation::{AppOperation, NodeOperation, Operation},
     text::age,
     tui::{
         app::App,

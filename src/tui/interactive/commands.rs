@@ -6,7 +6,7 @@
 use super::{launch::Launch, target::Containers};
 use crate::{
     domain::{Key, Text, Time},
-    redbutton::command::{TerminalUse, Verdict, judge_shell},
+    gate::command::{TerminalUse, Verdict, judge_shell},
     text::{cut, shell_words},
 };
 

@@ -3,11 +3,11 @@
 use super::{keys::find_tool, launch::Launch, protocol::InspectionOutcome};
 use crate::{
     domain::ObjectRef,
+    gate::command::judge_inspection,
     insight::diagnosis::{
         CheckResult,
         inside::{InsideResults, Inspection, NoTarget},
     },
-    redbutton::command::judge_inspection,
     tui::{
         app::{App, Screen},
         diagnosis::state::Inspected,

@@ -2,10 +2,10 @@
 
 use crate::{
     domain::{Key, ObjectRef, Text},
-    insight::diagnosis::inside::Inspection,
-    redbutton::command::{
+    gate::command::{
         Judgement, PlaybookCommand, TerminalUse, forced_terminal_use, guard_shell, terminal_use,
     },
+    insight::diagnosis::inside::Inspection,
 };
 
 /// A classified command.

@@ -4,7 +4,7 @@
 use super::{launch::Launch, protocol::InteractiveRequest};
 use crate::{
     domain::{ObjectRef, PlaybookRun},
-    redbutton::{Outcome, command::PlaybookCommand},
+    gate::{Outcome, command::PlaybookCommand},
     tui::{
         app::{App, Screen},
         channel::Job,

@@ -4,9 +4,9 @@ use std::{process::ExitStatus, time::Duration};
 
 use crate::{
     domain::{Guest, ObjectRef, PlaybookRun},
+    gate::command::{ClearedCommand, TerminalUse},
     insight::diagnosis::inside::{InsideResults, Inspection},
     inventory::Inventory,
-    redbutton::command::{ClearedCommand, TerminalUse},
 };
 
 pub(crate) enum InteractiveRequest {

@@ -3,8 +3,8 @@
 use super::{launch::Launch, playbook::Playbooks, target::Containers};
 use crate::{
     domain::{Key, ObjectRef, Text},
+    gate::command::judge_line,
     journal::Registry,
-    redbutton::command::judge_line,
 };
 
 /// What the user asked for.

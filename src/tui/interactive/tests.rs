@@ -12,7 +12,7 @@ use super::{
 };
 use crate::{
     domain::{ObjectRef, Profile, Time},
-    redbutton::{Glass, ReadOnly, command::TerminalUse},
+    gate::{Glass, ReadOnly, command::TerminalUse},
     sources::dump,
     tui::{
         App, Background, Event, Keymap, StartMode, Theme, app::Screen, apply, channel::Job,

@@ -1,7 +1,7 @@
 //! The view that the console starts with.
 
 use crate::{
-    redbutton::command::is_known_tool,
+    gate::command::is_known_tool,
     tui::{
         app::App,
         channel::Job,

@@ -10,8 +10,7 @@ use super::{
 };
 use crate::{
     domain::{CompactSort, ObjectRef, Snapshot},
-    inventory::{Inventory, Supplement},
-    redbutton::{
+    gate::{
         Refusal, Tier,
         operation::{
             AppOperation, ObjectOperation, Operation, StorageOperation, WorkloadOperation,
@@ -19,6 +18,7 @@ use crate::{
         },
         plan_operation,
     },
+    inventory::{Inventory, Supplement},
     text::{clean, fit, pad, width},
     tui::{alerts::keys::silence_for, app::App, interactive::playbook},
 };

@@ -14,11 +14,11 @@ use super::{
 };
 use crate::{
     domain::{App as Application, CompactSort, ObjectRef, SyncStatus},
-    inventory::Supplement,
-    redbutton::{
+    gate::{
         Refusal, SyncOptions, Tier,
         operation::{AppOperation, Operation},
     },
+    inventory::Supplement,
     text::{age, clean, fit, pad},
     tui::{
         app::App,

@@ -6,8 +6,8 @@ use ratatui::{style::Style, text::Line};
 use super::state::{Modal, ReasonDialog};
 use crate::{
     domain::Time,
+    gate::GlassError,
     journal::{EntryKind, GLASS_CLOSED, GLASS_KEPT_OPEN, Record},
-    redbutton::GlassError,
     text::{clean, wrap},
     tui::{
         app::App,

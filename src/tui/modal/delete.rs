@@ -7,11 +7,11 @@ use super::{
 };
 use crate::{
     domain::ObjectRef,
-    inventory::Supplement,
-    redbutton::{
+    gate::{
         Refusal,
         operation::{GuestOperation, Operation},
     },
+    inventory::Supplement,
     tui::{alerts::keys::silence_for, app::App, channel::Job, selection::marked_or_current},
 };
 

@@ -7,9 +7,9 @@ use ratatui::text::{Line, Span};
 
 use super::state::{InterruptedChanges, Modal};
 use crate::{
+    gate::Settled,
     insight::volumes::released::{former_pvc, is_reserved},
     journal::Record,
-    redbutton::Settled,
     text::{clean, fit, wrap},
     tui::{app::App, channel::Job},
 };

@@ -29,7 +29,7 @@ use super::{
     },
 };
 use crate::{
-    redbutton::{DryRun, OperationPlan},
+    gate::{DryRun, OperationPlan},
     tui::incidents::snooze,
 };
 use start::start_dry_run;

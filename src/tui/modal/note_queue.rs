@@ -1,8 +1,8 @@
 //! The changes of this session that have no entry in PROGRESS.md yet.
 
 use crate::{
+    gate::{OperationPlan, Outcome, Tier, command::ClearedCommand},
     mask::Masked,
-    redbutton::{OperationPlan, Outcome, Tier, command::ClearedCommand},
     text::capitalized,
 };
 
@@ -169,7 +169,7 @@ mod tests {
     use super::*;
     use crate::{
         domain::ObjectRef,
-        redbutton::{
+        gate::{
             Target,
             operation::{AppOperation, NodeOperation, Operation},
         },

@@ -5,7 +5,7 @@ use super::{
     state::{ActionRequest, DryRunWait, Modal},
 };
 use crate::{
-    redbutton::{GuestOptions, OperationPlan, plan_change, plan_guests},
+    gate::{GuestOptions, OperationPlan, plan_change, plan_guests},
     tui::{app::App, channel::Job},
 };
 

@@ -9,15 +9,15 @@ use super::{
 };
 use crate::{
     domain::{AppResource, Deployed, ObjectRef, Text, edit},
-    gitops::ManifestFile,
-    insight::capacity::Answer,
-    inventory::Supplement,
-    journal::Record,
-    redbutton::{
+    gate::{
         OperationPlan, Settled, SyncOptions, Tier,
         command::Judgement,
         operation::{Operation, silence::SilenceDraft},
     },
+    gitops::ManifestFile,
+    insight::capacity::Answer,
+    inventory::Supplement,
+    journal::Record,
     tui::{
         fix::protocol::CheckoutQuestion,
         forwards::state::PortDialog,

@@ -2,8 +2,8 @@
 
 use super::state::{PendingRequest, Stage};
 use crate::{
+    gate::requests::{Arrival, Origin, RequestedChange, ResolvedChange, Resolver},
     mask::Masked,
-    redbutton::requests::{Arrival, Origin, RequestedChange, ResolvedChange, Resolver},
     text::clean,
     tui::{app::App, fix},
 };

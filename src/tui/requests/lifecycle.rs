@@ -2,7 +2,7 @@
 
 use super::state::{PendingRequest, RequestDialog, Stage};
 use crate::{
-    redbutton::{
+    gate::{
         DryRun, Outcome,
         requests::{RequestOutcome, ResolvedChange},
     },

@@ -4,7 +4,7 @@ use crossterm::event::{KeyCode, KeyEvent};
 
 use super::{lifecycle, state::RequestDialog};
 use crate::{
-    redbutton::requests::RequestOutcome,
+    gate::requests::RequestOutcome,
     tui::{
         app::App,
         keymap::action::{Act, KeyScope},

@@ -1,6 +1,6 @@
 //! The requests that wait for the user or are being carried out.
 
-use crate::redbutton::requests::{ResolvedChange, Ticket};
+use crate::gate::requests::{ResolvedChange, Ticket};
 
 /// The requests that have no outcome yet, oldest first.
 #[derive(Default)]

@@ -2,7 +2,7 @@
 
 use crate::{
     domain::ObjectRef,
-    redbutton::{
+    gate::{
         Authorized,
         reveal::{Reveal, Revealed, SecretKeys},
     },

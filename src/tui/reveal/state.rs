@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use crate::{
     domain::ObjectRef,
-    redbutton::reveal::{Destination, Revealed, SecretKeys},
+    gate::reveal::{Destination, Revealed, SecretKeys},
 };
 
 /// The dialog for the keys of a Secret.

@@ -8,7 +8,7 @@ use super::{
 };
 use crate::{
     domain::{Kind, ObjectRef},
-    redbutton::{
+    gate::{
         Confirmation, Origin,
         reveal::{Destination, Reveal},
     },

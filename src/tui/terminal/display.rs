@@ -11,7 +11,7 @@ use crossterm::{
 use ratatui::{Frame, Terminal, backend::CrosstermBackend};
 use secrecy::ExposeSecret;
 
-use crate::{mask::Masked, redbutton::reveal::Revealed, tui::masked_frame::MaskedFrame};
+use crate::{gate::reveal::Revealed, mask::Masked, tui::masked_frame::MaskedFrame};
 use rustix::io::Errno;
 
 /// Size of the output buffer. Most frames fit, and reach the terminal in one piece.

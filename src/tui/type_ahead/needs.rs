@@ -4,8 +4,8 @@ use crossterm::event::{KeyCode, KeyEvent};
 
 use crate::{
     domain::{Freshness, Kind, ObjectRef},
+    gate::command::{judge_line, runs_freely},
     inventory::{Backend, Part, Unanswered},
-    redbutton::command::{judge_line, runs_freely},
     tui::{
         app::{App, PANES, Screen},
         chrome::{command_bar::runs_program, state::InputKind},

@@ -5,8 +5,8 @@ use std::path::Path;
 use super::*;
 use crate::{
     domain::{Freshness, Key, Kind, Object, Pod, Profile},
+    gate::Glass,
     inventory::{Identity, ObjectChange, SourceId, SourceState, SourceStatus, Update},
-    redbutton::Glass,
     tui::{
         Background, Job, Keymap, ResourceReply, ResourceRequest, StartMode, Theme, apply,
         modal::state::Modal, queue::tests::switch_to,

@@ -7,7 +7,15 @@ pub mod storage;
 
 use std::path::Path;
 
-use redbutton::internal::{config::profile, domain::{ObjectRef, Time}, insight::{diagnosis::{Cause, Diagnosis, DiagnosisInput, diagnose}, incidents::{Scan, survey}}, sources::dump};
+use redbutton::internal::{
+    config::profile,
+    domain::{ObjectRef, Time},
+    insight::{
+        diagnosis::{Cause, Diagnosis, DiagnosisInput, diagnose},
+        incidents::{Scan, survey},
+    },
+    sources::dump,
+};
 use serde_json::{Value, json};
 
 use crate::common::{cluster::noise::Noise, runbooks::runbooks};

@@ -4,7 +4,10 @@
 use std::process::{Command, Stdio};
 
 use proptest::prelude::*;
-use redbutton::internal::{journal::Registry, redbutton::command::{Verdict, judge_line, judge_words, lex}};
+use redbutton::internal::{
+    gate::command::{Verdict, judge_line, judge_words, lex},
+    journal::Registry,
+};
 
 use crate::common::system::search_path;
 

@@ -2,7 +2,15 @@
 
 use std::path::Path;
 
-use redbutton::internal::{config::profile, domain::{ObjectRef, Time}, insight::{diagnosis::DiagnosisInput, incidents::{Incident, survey, survey_with}}, sources::dump};
+use redbutton::internal::{
+    config::profile,
+    domain::{ObjectRef, Time},
+    insight::{
+        diagnosis::DiagnosisInput,
+        incidents::{Incident, survey, survey_with},
+    },
+    sources::dump,
+};
 use serde_json::{Value, json};
 
 use crate::common::{cluster::Cluster, dump as lab, runbooks};

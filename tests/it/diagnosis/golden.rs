@@ -6,7 +6,12 @@ use crate::common::{
     cluster::{noise::Noise, steps},
     runbooks,
 };
-use redbutton::internal::{config::profile, domain::{ObjectRef, Subject, Time}, insight::diagnosis::{Cause, Diagnosis, DiagnosisInput, Runbooks, diagnose}, sources::dump};
+use redbutton::internal::{
+    config::profile,
+    domain::{ObjectRef, Subject, Time},
+    insight::diagnosis::{Cause, Diagnosis, DiagnosisInput, Runbooks, diagnose},
+    sources::dump,
+};
 use serde_json::Value;
 
 const NOW: &str = "2026-03-01T12:00:00Z";

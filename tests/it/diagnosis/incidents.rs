@@ -3,7 +3,19 @@
 
 use crate::common::{dump, runbooks};
 use dump::{dump, now};
-use redbutton::internal::{config::profile, domain::{App, AppResource, Conditions, Health, Object, ObjectRef, ProbeOutcome, ProbeResult, ProbeState, Profile}, insight::{diagnosis::{Check, Diagnosis, DiagnosisInput, Origin, Runbooks, diagnose}, incidents::survey}, inventory::{ObjectChange, Update}, sources::dump::Dump};
+use redbutton::internal::{
+    config::profile,
+    domain::{
+        App, AppResource, Conditions, Health, Object, ObjectRef, ProbeOutcome, ProbeResult,
+        ProbeState, Profile,
+    },
+    insight::{
+        diagnosis::{Check, Diagnosis, DiagnosisInput, Origin, Runbooks, diagnose},
+        incidents::survey,
+    },
+    inventory::{ObjectChange, Update},
+    sources::dump::Dump,
+};
 
 struct Lab {
     dump: Dump,

@@ -1,6 +1,10 @@
 //! Types the `:words` of a page into the command bar of a console without a cluster.
 
-use redbutton::internal::{config::profile, domain::Time, tui::{App, Keymap, StartMode}};
+use redbutton::internal::{
+    config::profile,
+    domain::Time,
+    tui::{App, Keymap, StartMode},
+};
 
 use super::page::{Page, has_placeholder};
 use crate::common::screen::{frame, press, theme};

@@ -2,7 +2,13 @@
 
 use std::{collections::BTreeMap, path::Path};
 
-use redbutton::internal::{domain::Object, insight::policy::Catalogue, redbutton::{Rules, operation::Operation}, sources::dump, tui::Keymap};
+use redbutton::internal::{
+    domain::Object,
+    gate::{Rules, operation::Operation},
+    insight::policy::Catalogue,
+    sources::dump,
+    tui::Keymap,
+};
 use serde_json::Value;
 
 use super::{assert_fits, output, output_with, run_with, unwrapped};

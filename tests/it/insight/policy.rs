@@ -6,7 +6,11 @@ use std::{
     process::{Command, Output},
 };
 
-use redbutton::internal::{config, insight::policy::{Catalogue, Extras, Finding, Judgement, Question, Suppression, judge}, sources::dump};
+use redbutton::internal::{
+    config,
+    insight::policy::{Catalogue, Extras, Finding, Judgement, Question, Suppression, judge},
+    sources::dump,
+};
 use serde_json::{Value, json};
 
 const NOW: &str = "2026-01-20T12:00:00Z";

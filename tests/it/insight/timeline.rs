@@ -5,7 +5,10 @@ use crate::common::dump;
 use std::process::Command;
 
 use dump::{dump, now};
-use redbutton::internal::{domain::{ObjectRef, Time}, insight::timeline::{ChangeKind, TimedChange, timeline}};
+use redbutton::internal::{
+    domain::{ObjectRef, Time},
+    insight::timeline::{ChangeKind, TimedChange, timeline},
+};
 use serde_json::json;
 
 fn action(at: Time, object: ObjectRef) -> TimedChange {

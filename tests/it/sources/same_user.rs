@@ -1,6 +1,6 @@
 //! The settings of a context hold for the contexts that `oc` makes for its server and user.
 
-use redbutton::internal::cli::{Ctx, Globals};
+use redbutton::internal::context::{Ctx, Globals};
 
 const KUBECONFIG: &str = "
 current-context: admin

@@ -4,7 +4,12 @@ use ratatui::{
     buffer::{Buffer, Cell},
     style::Modifier,
 };
-use redbutton::internal::{config::profile, redbutton::Glass, sources::dump, tui::{App, Keymap, StartMode, Theme}};
+use redbutton::internal::{
+    config::profile,
+    gate::Glass,
+    sources::dump,
+    tui::{App, Keymap, StartMode, Theme},
+};
 use serde_json::json;
 
 use crate::common::{

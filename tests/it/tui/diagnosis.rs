@@ -7,7 +7,17 @@ use crate::common::{
 use std::{sync::Arc, time::Duration};
 
 use crossterm::event::KeyCode;
-use redbutton::internal::{domain::{Denial, Freshness, Kind, Node, Object, ObjectRef, Pod}, insight::{diagnosis::{DiagnosisInput, diagnose}, incidents::{Scan, incident_of}, timeline::{ChangeKind, TimedChange}}, inventory::{ObjectChange, Update}, sources::dump::Dump, tui::{App, Event, Job}};
+use redbutton::internal::{
+    domain::{Denial, Freshness, Kind, Node, Object, ObjectRef, Pod},
+    insight::{
+        diagnosis::{DiagnosisInput, diagnose},
+        incidents::{Scan, incident_of},
+        timeline::{ChangeKind, TimedChange},
+    },
+    inventory::{ObjectChange, Update},
+    sources::dump::Dump,
+    tui::{App, Event, Job},
+};
 use render::drawn;
 use screen::{app, key, press, update};
 

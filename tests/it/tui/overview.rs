@@ -1,7 +1,12 @@
 //! The overview while pods or systems are missing, and the keys that lead to it and away from it.
 
 use crossterm::event::KeyCode;
-use redbutton::internal::{config::profile, domain::{Denial, Freshness, Key, Kind, Object}, inventory::{Inventory, ObjectChange, Update}, tui::{App, Event, Job, Keymap, StartMode}};
+use redbutton::internal::{
+    config::profile,
+    domain::{Denial, Freshness, Key, Kind, Object},
+    inventory::{Inventory, ObjectChange, Update},
+    tui::{App, Event, Job, Keymap, StartMode},
+};
 
 use crate::common::{
     dump::{dump, now},

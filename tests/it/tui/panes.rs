@@ -7,7 +7,13 @@ use crate::common::{
 };
 use lines::text;
 use proptest::prelude::*;
-use redbutton::internal::{config::profile, domain::{Object, Pod, Time}, insight::policy::{Extras, Judgement, Question, judge}, inventory::{ObjectChange, SourceId, SourceState, SourceStatus, Update}, tui::{Event, Job}};
+use redbutton::internal::{
+    config::profile,
+    domain::{Object, Pod, Time},
+    insight::policy::{Extras, Judgement, Question, judge},
+    inventory::{ObjectChange, SourceId, SourceState, SourceStatus, Update},
+    tui::{Event, Job},
+};
 use render::drawn;
 use screen::{app, app_in, frame, key, press, theme, update};
 

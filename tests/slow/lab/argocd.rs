@@ -6,7 +6,12 @@ use crate::{
     support::{self, console},
 };
 use console::{Console, TIMEOUT};
-use redbutton::internal::{domain::{App, AppVia, Key, Object}, inventory::{ObjectChange, SourceId, Update}, lab::{Options, Running}, sources::argocd::{self, ArgoSettings}};
+use redbutton::internal::{
+    domain::{App, AppVia, Key, Object},
+    inventory::{ObjectChange, SourceId, Update},
+    lab::{Options, Running},
+    sources::argocd::{self, ArgoSettings},
+};
 use serde_json::{Value, json};
 
 async fn lab() -> Running {

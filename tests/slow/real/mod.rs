@@ -38,7 +38,13 @@ use std::process::Output;
 use actions::{KubeUser, bare_plan, target};
 use cluster::{Cluster, assets};
 use jiff::{Span, Timestamp};
-use redbutton::internal::redbutton::{DryRun, Outcome, operation::{NodeOperation, ObjectOperation, Operation, PodOperation, StorageOperation, WorkloadOperation}};
+use redbutton::internal::gate::{
+    DryRun, Outcome,
+    operation::{
+        NodeOperation, ObjectOperation, Operation, PodOperation, StorageOperation,
+        WorkloadOperation,
+    },
+};
 use serde_json::{Value, json};
 
 async fn redbutton(cluster: &Cluster, user: &str, arguments: &[&str]) -> Output {

@@ -3,7 +3,12 @@
 use std::{path::Path, time::Duration};
 
 use ratatui::{Terminal, backend::TestBackend};
-use redbutton::internal::{config::profile, domain::{Freshness, Kind, Time}, inventory::{Inventory, Update}, tui::{App, Background, Keymap, StartMode, Theme, masked_view}};
+use redbutton::internal::{
+    config::profile,
+    domain::{Freshness, Kind, Time},
+    inventory::{Inventory, Update},
+    tui::{App, Background, Keymap, StartMode, Theme, masked_view},
+};
 use tokio::{sync::mpsc, time::timeout};
 
 use crate::{common::lines::text, real::cluster::Cluster, support::watch::watch_cluster};

@@ -14,7 +14,11 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use futures::StreamExt;
-use redbutton::internal::{domain::{AppVia, Health, Key}, inventory::{Inventory, SourceId, SourceState, Update}, sources::argocd::{self, ArgoSettings, Credentials, Session}};
+use redbutton::internal::{
+    domain::{AppVia, Health, Key},
+    inventory::{Inventory, SourceId, SourceState, Update},
+    sources::argocd::{self, ArgoSettings, Credentials, Session},
+};
 use serde_json::{Value, json};
 use tokio::sync::{broadcast, mpsc, watch};
 
@@ -150,7 +154,7 @@ impl SourceHarness {
             url: server.url.clone(),
             credentials,
             session: Session::default(),
-timeout: Default::default(),
+            timeout: Default::default(),
             ca_file: None,
             fingerprint: Some("A1".repeat(32)),
             relist: ArgoSettings::RELIST,

@@ -14,7 +14,12 @@ use std::{
 
 use console::Console;
 use kube::config::{KubeConfigOptions, Kubeconfig};
-use redbutton::internal::{domain::{App, AppVia, Health, Key, Phase}, inventory::SourceId, lab::{ArgoAccount, ArgoWear, Options, Running}, sources::argocd::{self, ArgoSettings, Credentials}};
+use redbutton::internal::{
+    domain::{App, AppVia, Health, Key, Phase},
+    inventory::SourceId,
+    lab::{ArgoAccount, ArgoWear, Options, Running},
+    sources::argocd::{self, ArgoSettings, Credentials},
+};
 use serde_json::{Value, json};
 
 async fn lab() -> Running {

@@ -3,7 +3,11 @@
 
 use std::{path::Path, process::Output};
 
-use redbutton::internal::{inventory::Inventory, lab::{Options, Running}, sources::kube::KubeSettings};
+use redbutton::internal::{
+    inventory::Inventory,
+    lab::{Options, Running},
+    sources::kube::KubeSettings,
+};
 use serde_json::{Value, json};
 
 use crate::{

@@ -1,7 +1,12 @@
 //! Outages of the API server are reported, and all sources, including metrics, recover from them.
 //! `cargo bench -- outages` measures how soon.
 
-use redbutton::internal::{domain::{Freshness, Kind}, inventory::{Inventory, SourceId, SourceState}, lab::Options, sources::kube::KubeSettings};
+use redbutton::internal::{
+    domain::{Freshness, Kind},
+    inventory::{Inventory, SourceId, SourceState},
+    lab::Options,
+    sources::kube::KubeSettings,
+};
 
 use crate::{
     common::scenario::start,

@@ -2,7 +2,12 @@
 
 use std::process::Command;
 
-use redbutton::internal::{domain::{LogBook, Profile, Time}, insight::{diagnosis::DiagnosisInput, incidents::survey}, inventory::SourceId, sources::kube::KubeSettings};
+use redbutton::internal::{
+    domain::{LogBook, Profile, Time},
+    insight::{diagnosis::DiagnosisInput, incidents::survey},
+    inventory::SourceId,
+    sources::kube::KubeSettings,
+};
 use serde_json::{Value, json};
 
 use crate::{

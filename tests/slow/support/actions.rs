@@ -2,7 +2,20 @@
 
 use std::{fs, path::Path, time::Duration};
 
-use redbutton::internal::{cli::{Ctx, Globals}, domain::{LogBook, ObjectRef, Time}, inventory::Inventory, redbutton::{Authorized, Confirmation, DryRun, Executed, GateError, Glass, KubeWriter, OperationPlan, Origin, Outcome, Planner, Rules, Stop, Target, Tier, Writer, operation::Operation}, runtime::{snapshot::{self, Snapshot}, writer::{executor, kube_writer}}, workflows::replan::ServerPlanner};
+use redbutton::internal::{
+    changes::{
+        replan::ServerPlanner,
+        writer::{executor, kube_writer},
+    },
+    context::{Ctx, Globals},
+    domain::{LogBook, ObjectRef, Time},
+    gate::{
+        Authorized, Confirmation, DryRun, Executed, GateError, Glass, KubeWriter, OperationPlan,
+        Origin, Outcome, Planner, Rules, Stop, Target, Tier, Writer, operation::Operation,
+    },
+    inventory::Inventory,
+    snapshot::{self, Snapshot},
+};
 use serde_json::Value;
 
 /// Returns a target with the object's current UID and resource version.

@@ -1,6 +1,13 @@
 //! Connects to the lab's Proxmox VE.
 
-use redbutton::internal::{inventory::{Inventory, Update}, lab::{PveAccount, Running}, sources::{RequestTimeout, proxmox::{self, Credentials, HostReads, ProxmoxSettings}}};
+use redbutton::internal::{
+    inventory::{Inventory, Update},
+    lab::{PveAccount, Running},
+    sources::{
+        RequestTimeout,
+        proxmox::{self, Credentials, HostReads, ProxmoxSettings},
+    },
+};
 use tokio::sync::{mpsc, watch};
 
 /// Returns settings with the API token of `account`.
@@ -26,14 +33,7 @@ pub async fn follow(
     tx: mpsc::Sender<Update>,
 ) {
     let timeout = RequestTimeout::default();
-    proxmox::follow(
-        settings,
-        timeout,
-        HostReads::default(),
-        changed,
-        tx,
-    )
-    .await;
+    proxmox::follow(settings, timeout, HostReads::default(), changed, tx).await;
 }
 
 /// Whether the guests and their details have been read.

@@ -1,6 +1,10 @@
 //! Watches a cluster as the console does.
 
-use redbutton::internal::{insight::is_sealing_controller, inventory::Update, sources::kube::{KubeSettings, KubeSource, Logins, Preview, ReadMode, follow_with}};
+use redbutton::internal::{
+    insight::is_sealing_controller,
+    inventory::Update,
+    sources::kube::{KubeSettings, KubeSource, Logins, Preview, ReadMode, follow_with},
+};
 use tokio::sync::mpsc;
 
 /// Sends the updates of a cluster to `tx`, until the result is dropped.

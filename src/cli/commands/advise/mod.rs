@@ -10,21 +10,21 @@ use clap::{Args, ValueEnum};
 
 use crate::{
     cli::{output::reads, subject},
+    context::Ctx,
     domain::{Object, ObjectRef, Subject},
-    insight::{
+    inventory::Inventory,
+    new::{
         advise::{
             BUNDLED, EXAMPLE_IMAGE, Target, Tree, TreePosition, Verdict, fill, judged, known,
             new_workload, places, verdict, walk,
         },
         scaffold::{Site, Syntax},
     },
-    inventory::Inventory,
-    runtime::{
-        context::Ctx,
+    output::{
         exit::Exit,
         print::{complain, say},
-        snapshot::gather_with_monitoring,
     },
+    snapshot::gather_with_monitoring,
 };
 use print::Advice;
 

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use crate::{
     cli::output::table::Grid,
     domain::ObjectRef,
-    insight::advise::{Known, Outcome, Question, Tree, Verdict},
+    new::advise::{Known, Outcome, Question, Tree, Verdict},
     text::clean,
 };
 

@@ -11,7 +11,7 @@ use crossterm::{
     terminal::{Clear, ClearType, disable_raw_mode, enable_raw_mode},
 };
 
-use crate::{insight::advise::Question, runtime::print::complain};
+use crate::{new::advise::Question, output::print::complain};
 
 /// Leaves raw mode when dropped, however the prompt ends.
 struct RawModeGuard;

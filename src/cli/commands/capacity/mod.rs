@@ -11,14 +11,14 @@ use crate::{
         output::{capacity as print, forecasts::Forecasts, format::OutputFormat, markdown, reads},
         subject,
     },
+    context::Ctx,
     domain::{Kind, Text},
     insight::capacity::{self, CapacityOverview, Forecast, Level, Verdict, WorkloadRequest},
-    runtime::{
-        context::Ctx,
+    output::{
         exit::Exit,
         print::{complain, say},
-        snapshot::{Snapshot, gather_with_monitoring},
     },
+    snapshot::{Snapshot, gather_with_monitoring},
 };
 
 /// Options of `capacity`.

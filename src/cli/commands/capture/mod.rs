@@ -19,24 +19,23 @@ use futures::{StreamExt, stream};
 
 use crate::{
     cli::output::reads,
+    context::{Ctx, backends},
     domain::{App, AppVia, Freshness, Kind, LogBook, ReadState, Text},
+    file_error::FileError,
     inventory::{Backend, Part, SourceState},
-    runtime::{
-        backends,
-        context::Ctx,
+    investigation::{self, Depth},
+    output::{
         exit::Exit,
-        file_error::FileError,
         print::{complain, say},
-        runbooks,
-        snapshot::{Snapshot, gather_for_diagnosis},
     },
+    snapshot::{Snapshot, gather_for_diagnosis},
     sources::{
         argocd::{self, Captured},
         config_data::SecretAccess,
         dump::{CaptureDetails, CaptureExtras},
         kube::{KubeReader, ReaderError},
     },
-    workflows::investigate::{self, Depth},
+    stores::runbooks,
 };
 use output::{ListFile, OpenError, Output};
 
@@ -91,7 +90,7 @@ pub(crate) async fn run(args: &CaptureArgs, ctx: &Ctx, secrets: &SecretAccess) -
         .namespace
         .as_deref()
         .filter(|name| !name.is_empty());
-    investigate::scan(ctx, &mut snapshot, &runbooks, Depth::Thorough { namespace }).await;
+    investigation::scan(ctx, &mut snapshot, &runbooks, Depth::Thorough { namespace }).await;
     let write_all = async {
         write_details(&mut output, &snapshot)?;
         // The logs take more memory than anything else, so they go before the lists are read.

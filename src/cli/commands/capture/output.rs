@@ -11,8 +11,8 @@ use serde_json::{Value, json};
 
 use crate::{
     domain::Moment,
+    file_error::FileError,
     mask::{count_masks, mask_fields, mask_log},
-    runtime::file_error::FileError,
     sources::dump::INCOMPLETE_CAPTURE,
 };
 

@@ -8,22 +8,22 @@ use super::{
     session::{Session, interruption},
 };
 use crate::{
+    changes::cleared::begin::begin,
+    check::{CheckError, CheckReport, PushedRef, pushed_ref},
     cli::confirm::{self, Reply},
+    context::Ctx,
     domain::{Time, short_revision},
+    gate::{
+        Change, DryRun, OperationPlan, WorkKind,
+        command::{Assessment, TypedCommand, judge_line},
+        git::hook::{CHECKED_VARIABLE, checked_ref},
+    },
     gitops::{
         comparison::{Destination, Revisions, Version},
         without_credentials,
     },
     journal::Registry,
-    push_check::{CheckError, CheckReport, PushedRef, pushed_ref},
-    redbutton::{
-        Change, DryRun, OperationPlan, WorkKind,
-        command::{Assessment, TypedCommand, judge_line},
-        git::hook::{CHECKED_VARIABLE, checked_ref},
-    },
-    runtime::{
-        cleared::begin::begin,
-        context::Ctx,
+    output::{
         exit::Exit,
         print::complain,
         terminal::{at_terminal, user},

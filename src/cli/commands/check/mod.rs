@@ -10,11 +10,11 @@ use clap::{Args, ValueEnum};
 
 use self::{hook::Verdict, session::Session};
 use crate::{
+    check::{CheckError, leaks::Place, revisions_of_checkout},
     cli::{output::diff::print_diff, push_hook::install},
+    context::Ctx,
     gitops::GitError,
-    push_check::{CheckError, leaks::Place, revisions_of_checkout},
-    runtime::{
-        context::Ctx,
+    output::{
         exit::Exit,
         print::{complain, say},
     },

@@ -4,16 +4,16 @@ use std::path::Path;
 
 use super::failed;
 use crate::{
-    gitops::Checkout,
-    journal::append_lines,
-    push_check::{
+    check::{
         CheckReport,
         leaks::{self, ACCEPTED_FILE, Leak, Place},
     },
-    runtime::{
-        context::Ctx,
+    context::Ctx,
+    file_error::FileError,
+    gitops::Checkout,
+    journal::append_lines,
+    output::{
         exit::Exit,
-        file_error::FileError,
         print::{complain, say},
     },
     text::clean,

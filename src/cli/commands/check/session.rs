@@ -6,20 +6,16 @@ use tokio::signal::unix::{SignalKind, signal};
 
 use super::CheckArgs;
 use crate::{
+    changes::writer::keep_new_volumes,
+    check::{CheckError, CheckReport, Checker},
+    context::Ctx,
     domain::counted,
+    gate::{NotKept, OperationPlan},
     gitops::{CacheMode, CheckRun, comparison::Revisions},
     insight::volumes::keeping::BoundVolumes,
-    push_check::{CheckError, CheckReport, Checker},
-    redbutton::{NotKept, OperationPlan},
-    runtime::{
-        context::Ctx,
-        exit::Exit,
-        keeping::choice_of,
-        manifests::checkouts_of,
-        print::complain,
-        snapshot::{Snapshot, Unanswered, gather, gather_promptly},
-        writer::keep_new_volumes,
-    },
+    output::{exit::Exit, print::complain},
+    snapshot::{Snapshot, Unanswered, gather, gather_promptly, manifests::checkouts_of},
+    stores::keeping::choice_of,
     text::clean,
 };
 

@@ -6,18 +6,17 @@ use super::files;
 use crate::{
     config::{self, Config, ConfigError, Field, Invalid, Paths},
     console::keymap::{bind_actions, bind_commands},
+    context::Globals,
     domain::counted,
+    gate::Rules,
     gitops::Checkout,
     journal::Registry,
-    redbutton::Rules,
-    runtime::{
-        approvals,
-        context::Globals,
+    output::{
         exit::Exit,
-        policy,
         print::{complain, say},
-        runbooks,
     },
+    snapshot::policy,
+    stores::{approvals, runbooks},
     tui::{Background, Keymap, Theme},
 };
 

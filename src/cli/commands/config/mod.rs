@@ -10,8 +10,8 @@ use clap::Subcommand;
 
 use crate::{
     config::{self, Paths, TEMPLATE},
-    runtime::{
-        context::Globals,
+    context::Globals,
+    output::{
         exit::Exit,
         print::{complain, say},
     },

@@ -7,7 +7,7 @@ use crate::{
     cli::output::listing::{entry, paragraph},
     config::Config,
     domain::user_command::Placeholder,
-    runtime::{exit::Exit, print::say},
+    output::{exit::Exit, print::say},
 };
 
 const INTRODUCTION: &str = "The settings of the file that `redbutton config path` names. Every section is optional, and one in [[double brackets]] may be repeated. An unknown setting is an error. A path may start with ~/.";

@@ -7,14 +7,16 @@ use serde_json::{Value, json};
 use tokio::signal::unix::{SignalKind, signal};
 
 use crate::{
-    domain::ObjectRef,
-    insight::{
-        diagnosis::Runbooks,
+    assistant::{
+        AskError, Assistant,
         suggestion::{LABEL, Question, Suggestion},
     },
-    runtime::{context::Ctx, print::complain, snapshot::Snapshot, terminal::at_terminal},
+    context::Ctx,
+    domain::ObjectRef,
+    insight::diagnosis::Runbooks,
+    output::{print::complain, terminal::at_terminal},
+    snapshot::Snapshot,
     text::clean,
-    workflows::assistant::{AskError, Assistant},
 };
 
 /// The reason why there is no suggestion.

@@ -1,24 +1,19 @@
 //! `diagnose --inside`: adds the results of checks inside the container to a diagnosis.
 
 use crate::{
+    changes::cleared::inside::{InsideError, run},
     cli::confirm,
+    context::{Ctx, subprocess},
+    gate::{
+        DryRun,
+        command::{Assessment, TypedCommand, judge_inspection},
+    },
     insight::diagnosis::{
         Diagnosis, DiagnosisInput, Runbooks,
         inside::{self, InsideResults, Inspection, NoTarget},
     },
-    redbutton::{
-        DryRun,
-        command::{Assessment, TypedCommand, judge_inspection},
-    },
-    runtime::{
-        cleared::inside::{InsideError, run},
-        context::Ctx,
-        exit::Exit,
-        print::complain,
-        snapshot::Snapshot,
-        subprocess,
-        terminal::user,
-    },
+    output::{exit::Exit, print::complain, terminal::user},
+    snapshot::Snapshot,
     text::{clean, shell_words},
 };
 

@@ -21,6 +21,7 @@ use crate::{
         },
         subject,
     },
+    context::Ctx,
     domain::{Kind, Subject},
     fix::{FixError, FixSubject, Fixer},
     insight::{
@@ -29,17 +30,15 @@ use crate::{
         incidents::{Incident, Scan, Severity},
     },
     inventory::Inventory,
-    runtime::{
-        context::Ctx,
+    investigation::{self, Depth},
+    output::{
         exit::Exit,
-        journal,
         print::{complain, say},
-        runbooks,
-        snapshot::{Snapshot, gather_for_diagnosis},
     },
+    snapshot::{Snapshot, gather_for_diagnosis},
     sources::{config_data::SecretAccess, proxmox::HostReads},
+    stores::{journal, runbooks},
     text::shell_word,
-    workflows::investigate::{self, Depth},
 };
 
 /// Maximum length of the quote of an incident in the list.
@@ -115,7 +114,7 @@ async fn diagnose_subject(
         Err(exit) => return exit,
     };
     let fixer = Fixer::new(ctx, snapshot.reader(), None);
-    let diagnosing = investigate::diagnose_with(ctx, snapshot, runbooks, &object, &fixer);
+    let diagnosing = investigation::diagnose_with(ctx, snapshot, runbooks, &object, &fixer);
     let Some(mut diagnosis) = diagnosing.await else {
         complain!("redbutton: {object} not found");
         return Exit::Unreadable;
@@ -259,7 +258,7 @@ async fn diagnose_all(
         (None, true) => Depth::Wide(Description::Brief),
         (namespace, _) => Depth::Thorough { namespace },
     };
-    let mut scan = investigate::scan(ctx, snapshot, runbooks, depth).await;
+    let mut scan = investigation::scan(ctx, snapshot, runbooks, depth).await;
     let linked = Alerts::link(&snapshot.inventory, &scan.incidents);
     let linked = linked.as_ref();
     if let Some(only) = &only {
@@ -280,7 +279,7 @@ async fn diagnose_all(
         .splice(..0, unread_logs::of(snapshot, only.as_deref()));
     match args.output {
         OutputFormat::Json => {
-            let log = crate::runtime::incident_log::of(ctx, &snapshot.inventory);
+            let log = crate::stores::incident_log::of(ctx, &snapshot.inventory);
             let incident_json = |incident| {
                 let mut output = incident_json(incident, alerts::of(linked, incident));
                 if let Some(snooze) = log.snooze_of(incident, &snapshot.inventory, snapshot.now) {

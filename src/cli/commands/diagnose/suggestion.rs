@@ -3,8 +3,8 @@
 use std::fmt::Write;
 
 use crate::{
+    assistant::suggestion::{EditStatus, LABEL, ObjectStatus, Suggestion},
     cli::output::markdown::{self, block, code},
-    insight::suggestion::{EditStatus, LABEL, ObjectStatus, Suggestion},
     text::clean,
 };
 

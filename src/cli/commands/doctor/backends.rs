@@ -2,9 +2,10 @@
 
 use crate::{
     cli::checklist::{Checklist, TIMED_OUT, unless_timed_out},
+    context::Ctx,
     domain::{ProbeOutcome, PveState, Time, counted},
     inventory::{Inventory, SourceId, SourceState},
-    runtime::{context::Ctx, exit::Exit},
+    output::exit::Exit,
 };
 
 /// Checks each watched source and each probed endpoint.

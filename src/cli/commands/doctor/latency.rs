@@ -7,13 +7,13 @@ use futures::future::{join, join_all};
 use super::backends::source_name;
 use crate::{
     cli::checklist::Checklist,
-    inventory::{MonitoringServer, SourceId, SourceState},
-    runtime::{
+    context::{
+        Ctx,
         backends::{argo_settings, proxmox_settings},
-        context::Ctx,
         monitoring::monitor,
-        snapshot::Snapshot,
     },
+    inventory::{MonitoringServer, SourceId, SourceState},
+    snapshot::Snapshot,
     sources::{argocd, proxmox},
 };
 

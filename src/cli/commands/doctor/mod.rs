@@ -8,8 +8,11 @@ mod volumes;
 
 use crate::{
     cli::checklist::Checklist,
+    context::Ctx,
     inventory::NO_CLUSTER,
-    runtime::{context::Ctx, exit::Exit, journal, runbooks, snapshot::gather_with_monitoring},
+    output::exit::Exit,
+    snapshot::gather_with_monitoring,
+    stores::{journal, runbooks},
 };
 
 /// Runs the command.

@@ -2,9 +2,10 @@
 
 use crate::{
     cli::checklist::{Checklist, TIMED_OUT, unless_timed_out},
+    context::{Ctx, backends::kube_settings, monitoring::configured},
     domain::counted,
     inventory::{Inventory, MonitoringServer, SourceState},
-    runtime::{context::Ctx, exit::Exit, monitoring::configured, snapshot::kube_settings},
+    output::exit::Exit,
     sources::kube,
 };
 

@@ -1,13 +1,17 @@
 //! Says whether the volumes outlive their PVCs, and proves the guard.
 
 use crate::{
+    changes::writer::kube_writer,
     cli::{checklist::Checklist, volume_operation::report_keeping},
+    context::Ctx,
     domain::Kind,
+    gate::{
+        Stop,
+        keep::guard::{Proof, prove},
+    },
     insight::volumes::guard::{Guard, pvc_to_try},
     inventory::Inventory,
-    redbutton::Stop,
-    redbutton::keep::guard::{Proof, prove},
-    runtime::{context::Ctx, exit::Exit, writer::kube_writer},
+    output::exit::Exit,
 };
 
 pub(super) async fn check(ctx: &Ctx, inventory: &Inventory, checklist: &mut Checklist) {

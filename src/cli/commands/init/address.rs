@@ -12,7 +12,7 @@ use super::{
 use crate::{
     config::expand,
     inventory::Backend,
-    runtime::wait_line::WaitLine,
+    output::wait_line::WaitLine,
     sources::{
         first_contact::{ContactError, first_contact},
         tls::RejectedCertificate,

@@ -9,9 +9,9 @@ use super::{InitError, Setup, heading};
 use crate::{
     config::expand,
     domain::join_truncated,
+    gate::git::hook::Hook,
     gitops::{Checkout, GitError},
-    redbutton::git::hook::Hook,
-    runtime::manifests::checkouts_of,
+    snapshot::manifests::checkouts_of,
     text::git_url::same_repository,
 };
 

@@ -4,12 +4,11 @@ use toml_edit::value;
 
 use super::{InitError, Setup, entry, heading, steps, unless_skipped};
 use crate::{
+    context::backends::kube_settings,
     domain::{Freshness, Kind, join_truncated},
     inventory::{Inventory, SourceId, SourceState},
-    runtime::{
-        exit::Exit,
-        snapshot::{gather, kube_settings},
-    },
+    output::exit::Exit,
+    snapshot::gather,
     sources::kube::{self, ConnectError},
 };
 

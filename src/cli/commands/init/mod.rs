@@ -24,16 +24,16 @@ use std::{
 use crate::{
     cli::checklist::Checklist,
     config::{ConfigEditor, EditError, TimeLimit},
+    context::{Ctx, Globals},
     inventory::{Inventory, MonitoringServer},
     mask::Masked,
-    runtime::{
-        context::{Ctx, Globals},
+    output::{
         exit::Exit,
         log,
         print::{complain, print_line, say},
-        snapshot::Snapshot,
         terminal::at_terminal,
     },
+    snapshot::Snapshot,
     text::{clean, git_url::without_credentials},
 };
 use prompt::Prompter;

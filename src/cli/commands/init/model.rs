@@ -2,9 +2,9 @@
 
 use super::{InitError, Setup, heading};
 use crate::{
+    assistant::{Assistant, setup},
     config::ModelChoice,
     text::clean,
-    workflows::assistant::{Assistant, setup},
 };
 
 pub(super) async fn offer(setup: &mut Setup) -> Result<(), InitError> {

@@ -5,7 +5,7 @@ use std::io::{self, BufRead, Read, Write};
 use crossterm::terminal::{disable_raw_mode, enable_raw_mode};
 
 use super::InitError;
-use crate::{runtime::print::complain, text::clean};
+use crate::{output::print::complain, text::clean};
 
 const SKIP: &str = "skip";
 const CTRL_C: u8 = 0x03;

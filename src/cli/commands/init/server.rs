@@ -13,10 +13,11 @@ use super::{
 };
 use crate::{
     config::ConfigEditor,
+    context::monitoring::configured,
     domain::{Freshness, Kind},
     insight::addresses::{FoundAddress, addresses_of},
     inventory::{Backend, Inventory, MonitoringServer, SourceState},
-    runtime::{exit::Exit, monitoring::configured},
+    output::exit::Exit,
     text::shell_word,
 };
 

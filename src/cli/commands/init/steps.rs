@@ -7,7 +7,7 @@ use crate::{
     insight::addresses::FoundAddress,
     inventory::MonitoringServer,
     mask::Masked,
-    runtime::print::print_line,
+    output::print::print_line,
     text::{clean, shell_word},
 };
 

@@ -4,12 +4,10 @@ use super::{Setup, address::title, steps};
 use crate::{
     cli::checklist::{TIMED_OUT, unless_timed_out},
     config::{Config, ProxmoxConfig},
+    context::monitoring::read_server,
     inventory::{Backend, Inventory, SourceId, SourceState, SourceStatus},
-    runtime::{
-        exit::Exit,
-        monitoring::read_server,
-        snapshot::{Snapshot, read_backends},
-    },
+    output::exit::Exit,
+    snapshot::{Snapshot, read_backends},
 };
 
 /// What one server returned.

@@ -8,17 +8,16 @@ use crate::{
         volume_operation::{make, report_keeping},
     },
     domain::Kind,
-    insight::fix::guard::holder,
-    insight::volumes::{
-        guard::Guard,
-        keeping::class::{deleting_classes, has_patch, is_left_forced, lacks_retain},
-    },
-    inventory::Inventory,
-    redbutton::{
+    gate::{
         git::GitChange,
         operation::{Operation, keep::cluster},
     },
-    runtime::exit::Exit,
+    insight::volumes::{
+        guard::{Guard, holder},
+        keeping::class::{deleting_classes, has_patch, is_left_forced, lacks_retain},
+    },
+    inventory::Inventory,
+    output::exit::Exit,
     sources::config_data::SecretAccess,
 };
 

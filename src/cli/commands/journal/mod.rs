@@ -5,12 +5,14 @@ use clap::Subcommand;
 use crate::{
     cli::journal_search,
     config,
+    context::Ctx,
     journal::{EntryKind, ProgressLog, Record, Verified},
-    runtime::{
-        context::Ctx,
+    output::{
         exit::Exit,
-        journal::{self, IN_PROGRESS},
         print::{complain, say},
+    },
+    stores::{
+        journal::{self, IN_PROGRESS},
         runbooks,
     },
 };

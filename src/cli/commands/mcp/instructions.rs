@@ -1,10 +1,10 @@
 //! The server's instructions: how to use the tools, then the rules of the profile.
 
 use crate::{
+    context::Ctx,
     domain::{Profile, Size},
     insight::policy::Catalogue,
     mask::Masked,
-    runtime::context::Ctx,
 };
 
 /// Comes first, because some clients shorten long instructions.

@@ -13,14 +13,11 @@ use clap::Args;
 use rmcp::{ServiceExt, service::ServerInitializeError, transport::stdio};
 
 use crate::{
-    runtime::{
-        context::{Ctx, Globals},
-        exit::Exit,
-        print::complain,
-        runbooks,
-        snapshot::Follower,
-    },
+    context::{Ctx, Globals},
+    output::{exit::Exit, print::complain},
+    snapshot::Follower,
     sources::{config_data::SecretAccess, dump},
+    stores::runbooks,
 };
 use server::Server;
 use tools::Shared;

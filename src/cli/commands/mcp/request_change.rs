@@ -10,9 +10,9 @@ use rmcp::{
 use serde_json::json;
 
 use super::{answer::ToolError, tools::schema};
-use crate::runtime::{
+use crate::{
+    changes::requests::{self, ChangeRequest, RequestOutcome},
     context::Ctx,
-    requests::{self, ChangeRequest, RequestOutcome},
 };
 
 pub(super) const NAME: &str = "request_change";

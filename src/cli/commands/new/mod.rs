@@ -1,59 +1,36 @@
 //! `redbutton new`: writes the manifests of a new application, VM or operator. It applies nothing.
 
-mod args;
-mod operator;
-mod repository;
-
-pub(crate) use args::NewCommand;
-
 use std::{fmt::Write, path::Path};
 
 use crate::{
     cli::output,
+    context::{Ctx, DEMO_CHECKOUT_ONLY, backends::kube_settings},
     domain::{Kind, repo_path},
-    gitops::{self, Addition, HelmError, Reach, Survey},
-    insight::{
-        Level, capacity,
-        scaffold::{self, Destination, Scaffold, ScaffoldError, Site},
-    },
-    inventory::Inventory,
-    mask::Masked,
-    redbutton::{
+    file_error::FileError,
+    gate::{
         ReadOnly,
         new_files::{self, CreateError},
     },
-    runtime::{
-        context::{Ctx, DEMO_CHECKOUT_ONLY},
-        exit::Exit,
-        file_error::FileError,
-        print::{complain, print_line, say},
-        snapshot::{Snapshot, gather, kube_settings},
+    gitops::{self, Addition, HelmError, Reach, Survey},
+    insight::{Level, capacity},
+    inventory::Inventory,
+    mask::Masked,
+    new::{
+        self, Generated, NewError,
+        options::NewCommand,
+        scaffold::{self, Destination, Scaffold, ScaffoldError, Site},
     },
+    output::{
+        exit::Exit,
+        print::{complain, print_line, say},
+    },
+    snapshot::{Snapshot, gather},
     sources::kube::context_name,
     text::{clean, wrap},
 };
 
 /// The width that notes are wrapped to.
 const NOTE_WIDTH: usize = 96;
-
-/// The reason why no file was written.
-#[derive(Debug, thiserror::Error)]
-enum NewError {
-    #[error(transparent)]
-    Scaffold(#[from] ScaffoldError),
-    #[error("--ssh-key {0}")]
-    SshKey(#[source] FileError),
-    #[error("--values {0}")]
-    Values(#[source] FileError),
-    #[error("nothing was written: {0}")]
-    Helm(#[from] HelmError),
-    #[error("{0}; choose the directory to write to with --repo")]
-    Directory(#[source] FileError),
-    #[error("nothing was written: {0}")]
-    Create(#[from] CreateError),
-    #[error("{DEMO_CHECKOUT_ONLY}")]
-    Demo,
-}
 
 /// Runs the command.
 pub(crate) async fn run(command: &NewCommand, ctx: &Ctx) -> Exit {
@@ -103,34 +80,16 @@ fn generate(
     snapshot: Option<&Snapshot>,
     read_only: Option<ReadOnly>,
 ) -> Result<Exit, NewError> {
-    let common = match command {
-        NewCommand::App(args) => &args.common,
-        NewCommand::Vm(args) => &args.common,
-        NewCommand::Operator(args) => &args.common,
-    };
-    let directory = repository::directory(common, ctx)?;
-    let survey = gitops::survey(&directory);
-    let destination = repository::destination(common, ctx, &directory, &survey.objects)?;
+    let common = command.common();
     let no_cluster = Inventory::new();
-    let site = Site {
-        checkout: &survey.objects,
-        files: &survey.files,
-        sealing_certificates: &survey.sealing_certificates,
-        profile: &ctx.profile,
-        inventory: snapshot.map_or(&no_cluster, |snapshot| &snapshot.inventory),
-    };
-    let mut scaffold = match command {
-        NewCommand::App(args) => scaffold::app(site, &destination, &args.options())?,
-        NewCommand::Vm(args) => {
-            let keys = crate::text_file::read(&args.ssh_key)
-                .map_err(|err| NewError::SshKey(FileError::new(&args.ssh_key, err)))?;
-            scaffold::vm(site, &destination, &args.options(keys))?
-        }
-        NewCommand::Operator(args) => operator::scaffold(site, &destination, args)?,
-    };
-    scaffold.notes.extend(gaps(&survey));
+    let inventory = snapshot.map_or(&no_cluster, |snapshot| &snapshot.inventory);
+    let Generated {
+        directory,
+        mut scaffold,
+        reach,
+    } = new::generate(command, ctx, inventory)?;
     let (capacity, exit) = capacity_verdict(ctx, snapshot, &scaffold);
-    let (reach, reach_exit) = reach_verdict(&survey, &destination, &scaffold);
+    let (reach, reach_exit) = reach_verdict(reach, &scaffold);
     let verdict = format!("Capacity: {}\n\n{reach}", capacity.trim_end());
     let exit = exit.max(reach_exit);
     let exit = snapshot.map_or(exit, |snapshot| snapshot.exit(exit));
@@ -165,19 +124,6 @@ fn generate(
     Ok(exit)
 }
 
-/// Returns the note on the part of the checkout that was not read.
-fn gaps(survey: &Survey) -> Option<String> {
-    let unread = match survey.unread.as_slice() {
-        _ if survey.is_partial => "part of this directory, which has too many files".to_owned(),
-        [] => return None,
-        [file] => file.clone(),
-        [file, others @ ..] => format!("{file} and {} more", others.len()),
-    };
-    Some(format!(
-        "Not read, so not searched for duplicates: {unread}."
-    ))
-}
-
 /// Returns the capacity verdict, and the exit code, which is critical if the workload does not fit.
 fn capacity_verdict(ctx: &Ctx, snapshot: Option<&Snapshot>, scaffold: &Scaffold) -> (String, Exit) {
     let not_checked = |reason: &str| (format!("not checked: {}", clean(reason)), Exit::Healthy);
@@ -200,22 +146,7 @@ fn capacity_verdict(ctx: &Ctx, snapshot: Option<&Snapshot>, scaffold: &Scaffold)
 }
 
 /// Returns whether Argo CD would deploy the files, and the exit code, which warns if it would not.
-fn reach_verdict(
-    survey: &Survey,
-    destination: &Destination,
-    scaffold: &Scaffold,
-) -> (String, Exit) {
-    let files = scaffold.files.iter().filter_map(|file| {
-        let path = repo_path::join(&destination.subdirectory, &file.path)?;
-        Some((path, file.text.as_str()))
-    });
-    let reach = survey.reach(&Addition {
-        files: files.collect(),
-        listings: &scaffold.listings,
-        manifests: &scaffold.manifests,
-        namespace: &scaffold.namespace,
-        repository: &destination.repository,
-    });
+fn reach_verdict(reach: Reach, scaffold: &Scaffold) -> (String, Exit) {
     let (text, exit) = match reach {
         Reach::Deployed(chain) => {
             let when = match scaffold.listings.first() {

@@ -8,15 +8,14 @@ use clap::Args;
 
 use crate::{
     cli::output::{format::OutputFormat, markdown, policy as print, reads},
+    context::Ctx,
     domain::join_truncated,
     gitops::CacheMode,
     insight::policy::{Judgement, Severity, Unjudged},
-    runtime::{
-        context::Ctx, exit::Exit, manifests::Located, policy::evaluate_manifests, print::say,
-        snapshot::gather_with_charts,
-    },
+    investigation::policy::evaluate_with_repo,
+    output::{exit::Exit, print::say},
+    snapshot::{gather_with_charts, manifests::Located, policy::evaluate_manifests},
     text::clean,
-    workflows::policy::evaluate_with_repo,
 };
 
 /// Options of `policy`.

@@ -10,7 +10,7 @@ use crate::{
     },
     domain::Profile,
     insight::policy::Catalogue,
-    runtime::{exit::Exit, print::say},
+    output::{exit::Exit, print::say},
 };
 
 const EXCEPTIONS: &str = "To accept a finding until a date, add a [[policy.suppress]] to the configuration. To turn a rule off, list its ID in `off` under [policy] in your profile.";

@@ -9,10 +9,13 @@ use clap::{Args, ValueEnum};
 
 use crate::{
     cli::output::report::{collect, print},
+    context::Ctx,
     insight::{alerts::Alerts, capacity::CapacityOverview, diagnosis::Description},
-    runtime::{context::Ctx, exit::Exit, print::say, runbooks, snapshot::gather_for_diagnosis},
+    investigation::{self, Depth},
+    output::{exit::Exit, print::say},
+    snapshot::gather_for_diagnosis,
     sources::{config_data::SecretAccess, proxmox::HostReads},
-    workflows::investigate::{self, Depth},
+    stores::runbooks,
 };
 
 /// Print the overview and exit
@@ -65,7 +68,7 @@ pub(crate) async fn run(args: &ReportArgs, ctx: &Ctx) -> Exit {
         ReportForm::Html => Description::Full,
         _ => Description::Brief,
     };
-    let scan = investigate::scan(ctx, &mut snapshot, &runbooks, Depth::Quick(description)).await;
+    let scan = investigation::scan(ctx, &mut snapshot, &runbooks, Depth::Quick(description)).await;
     let alerts = Alerts::link(&snapshot.inventory, &scan.incidents);
     let only = ctx.globals.namespace.as_deref();
     let incidents = collect::selected(&snapshot.inventory, &scan, alerts.as_ref(), only);

@@ -1,25 +1,22 @@
 //! Finds out what the command of `redbutton run` does, with the same result as the console.
 
 use crate::{
-    inventory::{Inventory, NO_CLUSTER},
-    push_check::assess_command,
-    redbutton::{
+    changes::{
+        git_way,
+        replan::{self, ServerPlanner},
+        writer::{DryRunError, WriteConnection},
+    },
+    check::assess_command,
+    context::{Ctx, subprocess::resolve_context},
+    gate::{
         Change, DryRun, ImpactLevel, ImpactLine, OperationPlan, Refusal, Rules, Stop,
         command::{Assessment, Judgement, TypedCommand},
     },
-    runtime::{
-        context::Ctx,
-        keeping::choice_of,
-        print::complain,
-        snapshot::{Snapshot, gather, gather_cluster},
-        subprocess::resolve_context,
-        writer::{DryRunError, WriteConnection},
-    },
+    inventory::{Inventory, NO_CLUSTER},
+    output::print::complain,
+    snapshot::{Snapshot, gather, gather_cluster},
     sources::kube::FreshReadError,
-    workflows::{
-        git_way,
-        replan::{self, ServerPlanner},
-    },
+    stores::keeping::choice_of,
 };
 
 /// The reason why a command must not run.

@@ -5,21 +5,21 @@ use std::sync::Arc;
 use serde::Serialize;
 
 use crate::{
+    check::assess_command,
     cli::output::reads,
-    insight::volumes::backup::BackupStatus,
-    inventory::Inventory,
-    push_check::assess_command,
-    redbutton::{
+    context::Ctx,
+    gate::{
         Exposure, ImpactLevel, ImpactLine, KeepOffer, Refusal,
         command::{Assessment, BrokenRule, Judgement, Verdict, plan_command},
         outside_the_gate,
     },
-    runtime::{
-        context::Ctx,
+    insight::volumes::backup::BackupStatus,
+    inventory::Inventory,
+    output::{
         exit::Exit,
         print::{complain, say},
-        snapshot::gather,
     },
+    snapshot::gather,
     text::clean,
 };
 

@@ -6,26 +6,30 @@ mod explain;
 use clap::{Args, ValueEnum};
 
 use crate::{
+    changes::cleared::begin::{BeginError, begin},
     cli::confirm::{self, Reviewed},
-    journal::Registry,
-    redbutton::{
+    context::{
+        Ctx,
+        subprocess::{self, Process},
+    },
+    gate::{
         ImpactLevel, KeepOffer, NotStarted, OperationPlan, Rules, Tier,
         command::{
             Assessment, BrokenRule, ClearedCommand, Judgement, Verdict, broken_rules, guard_shell,
             is_asked, judge_line, judge_words, runs_freely, terminal_use,
         },
     },
-    runtime::{
-        approvals::{learn, registry},
-        cleared::begin::{BeginError, begin},
-        context::Ctx,
+    journal::Registry,
+    output::{
         exit::Exit,
-        journal,
         print::complain,
-        subprocess::{self, Process},
         terminal::{at_terminal, user},
     },
     sources::kube::KubeconfigRef,
+    stores::{
+        approvals::{learn, registry},
+        journal,
+    },
     text::clean,
     tui::run_attached,
 };
@@ -342,7 +346,7 @@ async fn execute(ctx: &Ctx, kubeconfig: Option<&KubeconfigRef>, cleared: Cleared
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::runtime::context::Globals;
+    use crate::context::Globals;
 
     #[test]
     fn the_command_runs_exactly_as_classified() {

@@ -7,14 +7,15 @@ use crate::{
         confirm::make_operation,
         volume_operation::{plan_ways, read},
     },
+    context::Ctx,
     domain::{Kind, ObjectRef},
+    gate::operation::Operation,
     insight::volumes::{
         keeping::former_temporary_use,
         released::{former_pvc, released_volumes},
     },
     inventory::Inventory,
-    redbutton::operation::Operation,
-    runtime::{context::Ctx, exit::Exit, print::say},
+    output::{exit::Exit, print::say},
 };
 
 /// Options of `volumes free`.

@@ -8,21 +8,21 @@ use crate::{
         guard_in_git, unattended,
         volume_operation::{plan_ways, read},
     },
-    insight::{
-        fix::guard::holder,
-        volumes::{guard::Guard, keeping::class::describe_classes},
-    },
-    redbutton::{
+    context::Ctx,
+    gate::{
         OperationPlan,
         operation::{Operation, keep::cluster},
     },
-    runtime::{
-        context::Ctx,
+    insight::volumes::{
+        guard::{Guard, holder},
+        keeping::class::describe_classes,
+    },
+    output::{
         exit::Exit,
         print::{complain, say},
-        snapshot::Snapshot,
         terminal::at_terminal,
     },
+    snapshot::Snapshot,
     text::clean,
 };
 

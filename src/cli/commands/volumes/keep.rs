@@ -6,9 +6,10 @@ use clap::Args;
 use super::parse_key;
 use crate::{
     cli::volume_operation::make,
+    context::Ctx,
     domain::{Key, Kind},
-    redbutton::operation::{Operation, keep::cluster},
-    runtime::{context::Ctx, exit::Exit},
+    gate::operation::{Operation, keep::cluster},
+    output::exit::Exit,
 };
 
 /// Options of `volumes keep`.

@@ -9,6 +9,7 @@ use crate::{
         output::{format::OutputFormat, reads, table::Grid},
         volume_operation::{check_journal, read},
     },
+    context::Ctx,
     domain::{CompactSort, Time, Volume},
     insight::{
         Level,
@@ -22,7 +23,7 @@ use crate::{
         },
     },
     inventory::{Inventory, KeepChoice},
-    runtime::{context::Ctx, exit::Exit, print::say},
+    output::{exit::Exit, print::say},
     text::clean,
 };
 

@@ -11,8 +11,9 @@ mod unkeep;
 use clap::Subcommand;
 
 use crate::{
+    context::Ctx,
     domain::{Key, is_dns_label},
-    runtime::{context::Ctx, exit::Exit},
+    output::exit::Exit,
 };
 
 /// Options of `volumes`.

@@ -6,11 +6,14 @@ use clap::Args;
 
 use super::parse_key;
 use crate::{
+    changes::git_way,
     cli::{
         confirm::make_operation,
         volume_operation::{check_journal, inputs, read, refuse},
     },
+    context::Ctx,
     domain::{Key, Kind, ObjectRef, Volume},
+    gate::operation::rebind::{self, Obstacle, gives_up_volume},
     insight::volumes::{
         keeping::former_temporary_use,
         released::{
@@ -18,10 +21,9 @@ use crate::{
             is_displaced, just_deleted_pvc, released_volumes, why_not_recreated,
         },
     },
-    redbutton::operation::rebind::{self, Obstacle, gives_up_volume},
-    runtime::{context::Ctx, exit::Exit, print::complain, snapshot::Snapshot},
+    output::{exit::Exit, print::complain},
+    snapshot::Snapshot,
     text::clean,
-    workflows::git_way,
 };
 
 /// The number of volumes of other PVCs that are suggested.

@@ -8,21 +8,22 @@ use crate::{
         confirm::make_operation,
         volume_operation::{check_answered, check_journal, inputs, read},
     },
+    context::Ctx,
     domain::{Key, Kind, ObjectRef, Text, is_dns_label},
-    insight::volumes::backup::{
-        self,
-        copies::{CONTENT, Copies},
-        origin::copies_before_loss,
-    },
-    inventory::Inventory,
-    redbutton::{
+    gate::{
         Rules,
         operation::{
             Inputs, Offers,
             restore::{self, Placement, RestoreOptions},
         },
     },
-    runtime::{context::Ctx, exit::Exit, print::complain},
+    insight::volumes::backup::{
+        self,
+        copies::{CONTENT, Copies},
+        origin::copies_before_loss,
+    },
+    inventory::Inventory,
+    output::{exit::Exit, print::complain},
     text::clean,
 };
 

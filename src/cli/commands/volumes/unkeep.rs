@@ -4,8 +4,10 @@ use clap::Args;
 
 use crate::{
     cli::volume_operation::make,
-    redbutton::operation::{Operation, keep::cluster},
-    runtime::{context::Ctx, exit::Exit, snapshot::gather_promptly},
+    context::Ctx,
+    gate::operation::{Operation, keep::cluster},
+    output::exit::Exit,
+    snapshot::gather_promptly,
 };
 
 /// Options of `volumes unkeep`.

@@ -4,9 +4,12 @@ use serde::Serialize;
 use serde_json::Value;
 
 use super::{morning::Morning, upgrades::UpgradeList};
-use crate::cli::namespace::{belongs_to, has_alert_in, involved};
 use crate::{
-    cli::output::{alerts, forecasts::Forecasts, reads, scope::Scope, unread_logs},
+    cli::{
+        namespace::{belongs_to, has_alert_in, involved},
+        output::{alerts, forecasts::Forecasts, reads, scope::Scope, unread_logs},
+    },
+    context::Ctx,
     domain::{
         Conditions, Denial, Freshness, Health, Kind, ObjectRef, ProbeOutcome, SyncStatus, Time,
         counted,
@@ -17,7 +20,8 @@ use crate::{
         incidents::{Incident, Scan, Severity},
     },
     inventory::{DumpSummary, Inventory, Part, ReadRecord, SourceId, SourceState},
-    runtime::{context::Ctx, exit::Exit, snapshot::Snapshot},
+    output::exit::Exit,
+    snapshot::Snapshot,
 };
 
 /// The overview at one time.

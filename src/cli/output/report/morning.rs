@@ -3,12 +3,14 @@
 use serde::Serialize;
 
 use crate::{
+    context::Ctx,
     domain::{Kind, Time},
     insight::incidents::{
         Scan,
         life::{LineKind, MorningLine, morning},
     },
-    runtime::{context::Ctx, incident_log, snapshot::Snapshot},
+    snapshot::Snapshot,
+    stores::incident_log,
     text::clean,
 };
 

@@ -7,8 +7,8 @@ use crate::{
     domain::{
         Key, Kind, Object, ObjectRef, PoolKey, PveState, PveStorage, Quantity, Store, VolumeUsage,
     },
+    fix::edits::Peak,
     insight::{
-        fix::Peak,
         incidents::{Severity, survey},
         trends::{forecast, forecasts},
     },

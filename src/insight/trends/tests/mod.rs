@@ -10,10 +10,8 @@ use crate::{
         FillHistory, Key, LogBook, ObjectRef, PoolKey, Profile, Sample, Time, UsageHistory,
         edit::Proposal,
     },
-    insight::{
-        diagnosis::{DiagnosisInput, Runbooks, bundled_runbooks, conclusion_of},
-        fix::{FixInput, NoFix, Peak, for_cause},
-    },
+    fix::edits::{FixInput, NoFix, Peak, for_cause},
+    insight::diagnosis::{DiagnosisInput, Runbooks, bundled_runbooks, conclusion_of},
     inventory::{Inventory, MonitoringUpdate},
     sources::dump,
 };

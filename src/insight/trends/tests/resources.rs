@@ -5,9 +5,9 @@ use serde_json::{Value, json};
 use super::{Cluster, at};
 use crate::{
     domain::{ContainerKey, Key, ObjectRef, PeakMemory, UsageHistory},
+    fix::edits::{Peak, peak_query},
     insight::{
         diagnosis::diagnose,
-        fix::{Peak, peak_query},
         incidents::{Cache, survey},
     },
     inventory::{MonitoringUpdate, SourceState, SourceStatus},

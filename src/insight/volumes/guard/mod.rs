@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use super::keeping::{KEPT_FROM, bound_pvc, is_configured_out, is_kept, opts_out, temporary_use};
 use crate::{
-    domain::{Key, Volume},
+    domain::{App, Key, Volume},
     inventory::Inventory,
 };
 
@@ -115,4 +115,25 @@ pub(crate) fn identify(manifest: &Value) -> (&str, &str) {
         kind,
         manifest["metadata"]["name"].as_str().unwrap_or_default(),
     )
+}
+
+/// Whether an object is one of the guard's policies or bindings.
+pub(crate) fn is_guard(kind: &str, name: &str) -> bool {
+    [POLICY, BINDING].contains(&kind) && NAMES.contains(&name)
+}
+
+/// Whether Argo CD has found the guard in an Application's manifests.
+pub(crate) fn has_guard(app: &App) -> bool {
+    let mut resources = app.resources.iter();
+    app.deploys_beside_itself()
+        && resources.any(|resource| is_guard(&resource.kind, &resource.name) && !resource.prune)
+}
+
+/// Returns the Application that has the guard in Git.
+pub(crate) fn holder(inventory: &Inventory) -> Option<&App> {
+    inventory
+        .apps
+        .iter()
+        .map(|app| &**app)
+        .find(|app| has_guard(app))
 }

@@ -6,10 +6,7 @@ use std::sync::Arc;
 use super::{ConfirmDialog, Opener};
 use crate::{
     domain::ObjectRef,
-    inventory::Inventory,
-    journal::Registry,
-    mask::Masked,
-    redbutton::{
+    gate::{
         Change, Confirmation, DryRun, ImpactLevel, ImpactLine, OperationPlan, Origin, Refusal,
         Work,
         command::{
@@ -17,6 +14,9 @@ use crate::{
             broken_rules, judge_line, judge_words, learnable, runs_freely,
         },
     },
+    inventory::Inventory,
+    journal::Registry,
+    mask::Masked,
     tui::{
         app::{App, Screen},
         channel::Job,

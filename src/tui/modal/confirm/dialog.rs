@@ -11,7 +11,7 @@ use ratatui::{
 
 use crate::{
     domain::counted,
-    redbutton::Tier,
+    gate::Tier,
     text::{clean, fit, pad, width, wrap},
     tui::{
         app::App,

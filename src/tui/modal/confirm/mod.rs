@@ -18,7 +18,7 @@ use super::{
 };
 use crate::{
     domain::Time,
-    redbutton::{
+    gate::{
         AuthorizedWork, Change, Confirmation, DryRun, GateError, GitLookup, OperationPlan, Origin,
         Work, operation::backup::MissingBackups,
     },

@@ -8,7 +8,7 @@ use ratatui::{
 use super::{ConfirmDialog, DialogState, Opener, Question, input::ConfirmInput};
 use crate::{
     domain::counted,
-    redbutton::GateError,
+    gate::GateError,
     text::{clean, fit, rows, width, wrap},
     tui::{
         app::App,

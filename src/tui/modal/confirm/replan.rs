@@ -2,8 +2,8 @@
 
 use super::{ConfirmDialog, DialogState, command, confirm, open, plan_of};
 use crate::{
+    gate::{OperationPlan, PlanInputs, Work},
     inventory::Supplement,
-    redbutton::{OperationPlan, PlanInputs, Work},
     tui::{
         app::App,
         channel::Job,

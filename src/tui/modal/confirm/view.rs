@@ -12,7 +12,7 @@ use super::{
     prompt,
 };
 use crate::{
-    redbutton::{ImpactLevel, KeepOffer, Section, Statement, Tier, Topic, Work},
+    gate::{ImpactLevel, KeepOffer, Section, Statement, Tier, Topic, Work},
     tui::{app::App, masked_frame::as_typed, modal::operation::keep, requests},
 };
 

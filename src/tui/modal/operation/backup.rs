@@ -8,7 +8,7 @@ use super::{
     state::{Awaited, Detour, LeftChange, Stage},
 };
 use crate::{
-    redbutton::{
+    gate::{
         Change, Outcome, Work,
         command::{Assessment, judge_line},
         operation::{Inputs, backup::MissingBackups},

@@ -5,12 +5,12 @@ use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use super::state::{Awaited, Detour, LeftChange};
 use crate::{
     domain::Kind,
-    insight::volumes::keeping::is_kept,
-    inventory::{Inventory, KeepChoice, Keeping},
-    redbutton::{
+    gate::{
         Change, KeepOffer, Work,
         operation::{Operation, keep::cluster},
     },
+    insight::volumes::keeping::is_kept,
+    inventory::{Inventory, KeepChoice, Keeping},
     tui::app::App,
 };
 

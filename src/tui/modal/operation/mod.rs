@@ -13,7 +13,7 @@ use crossterm::event::{KeyCode, KeyEvent};
 use super::{UNBOUND_KEY, start::start_dry_run, state::Modal};
 use crate::{
     domain::ObjectRef,
-    redbutton::{
+    gate::{
         Authorized, OperationPlan, Tier,
         operation::{Inputs, Offers, Operation},
     },

@@ -3,7 +3,7 @@
 use super::state::{Awaited, Detour, LeftChange};
 use crate::{
     domain::ObjectRef,
-    redbutton::{
+    gate::{
         Change, GitLookup, InGit, OperationPlan, Refusal,
         operation::{AppOperation, Operation},
         plan_operation, when_healed,

@@ -6,7 +6,7 @@ use ratatui::text::{Line, Span};
 use super::{UNBOUND_KEY, show, start_dry_run, state::Stage};
 use crate::{
     domain::Matchers,
-    redbutton::operation::{
+    gate::operation::{
         Inputs, Operation,
         silence::{DraftLabel, SilenceDraft, alertmanager},
     },

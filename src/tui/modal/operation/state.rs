@@ -3,7 +3,7 @@
 use super::silence::SilenceForm;
 use crate::{
     domain::{AppResource, ObjectRef, Text, Time},
-    redbutton::{
+    gate::{
         KeepOffer, OperationPlan, Work,
         operation::{Offers, Operation, Rollback, backup::MissingBackups},
     },

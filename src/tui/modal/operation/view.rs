@@ -7,8 +7,8 @@ use super::{
     state::{Awaited, Choice, OperationDialog, Stage},
 };
 use crate::{
+    gate::operation::ManagingApp,
     mask::Masked,
-    redbutton::operation::ManagingApp,
     text::{clean, fit, wrap},
     tui::app::App,
 };

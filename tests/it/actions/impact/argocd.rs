@@ -1,6 +1,6 @@
 //! Tests that the backup rule applies to every way in which Argo CD can delete a PVC.
 
-use redbutton::internal::redbutton::DataAtRisk;
+use redbutton::internal::gate::DataAtRisk;
 use serde_json::{Value, json};
 
 use super::{claim, cluster, commands::planned, has_impact, object};

@@ -1,7 +1,11 @@
 //! Tests which PVCs are deleted with another object.
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
-use redbutton::internal::{journal::Registry, redbutton::Glass, tui::{Event, Job}};
+use redbutton::internal::{
+    gate::Glass,
+    journal::Registry,
+    tui::{Event, Job},
+};
 use serde_json::{Value, json};
 
 use crate::{

@@ -3,7 +3,16 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use redbutton::internal::{domain::{Guest, ObjectRef, Profile, PveState, Snapshot, Time}, inventory::Inventory, journal::Registry, redbutton::{OperationPlan, Refusal, Tier, command::{judge_line, plan_command}, operation::{GuestOperation, NodeOperation, Operation, PodOperation, WorkloadOperation}}};
+use redbutton::internal::{
+    domain::{Guest, ObjectRef, Profile, PveState, Snapshot, Time},
+    gate::{
+        OperationPlan, Refusal, Tier,
+        command::{judge_line, plan_command},
+        operation::{GuestOperation, NodeOperation, Operation, PodOperation, WorkloadOperation},
+    },
+    inventory::Inventory,
+    journal::Registry,
+};
 use serde_json::{Value, json};
 
 use super::{claim, cluster, has_impact, losses, object};

@@ -3,7 +3,14 @@
 use std::time::Duration;
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
-use redbutton::internal::{domain::{Key, Kind, Object, Time}, inventory::{ObjectChange, Update}, journal::Registry, redbutton::{DryRun, Glass}, sources::dump, tui::{App, Event, Job}};
+use redbutton::internal::{
+    domain::{Key, Kind, Object, Time},
+    gate::{DryRun, Glass},
+    inventory::{ObjectChange, Update},
+    journal::Registry,
+    sources::dump,
+    tui::{App, Event, Job},
+};
 use serde_json::{Value, json};
 
 use super::{

@@ -1,7 +1,12 @@
 //! A dialog asks in proportion, and its first view has every reason for what it asks.
 
 use proptest::{prelude::*, sample::select};
-use redbutton::internal::{journal::Registry, redbutton::{Glass, Rules}, sources::dump, tui::App};
+use redbutton::internal::{
+    gate::{Glass, Rules},
+    journal::Registry,
+    sources::dump,
+    tui::App,
+};
 use serde_json::{Value, json};
 
 use super::{

@@ -24,7 +24,20 @@ mod write_scope;
 use std::time::Duration;
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
-use redbutton::internal::{domain::{ObjectRef, Profile, Time}, inventory::Inventory, redbutton::{DataAtRisk, Glass, ImpactLevel, OperationPlan, SyncOptions, operation::{AppOperation, NodeOperation, ObjectOperation, Operation, StorageOperation, VmOperation, WorkloadOperation}, plan_operation}, sources::dump, tui::{Event, Job}};
+use redbutton::internal::{
+    domain::{ObjectRef, Profile, Time},
+    gate::{
+        DataAtRisk, Glass, ImpactLevel, OperationPlan, SyncOptions,
+        operation::{
+            AppOperation, NodeOperation, ObjectOperation, Operation, StorageOperation, VmOperation,
+            WorkloadOperation,
+        },
+        plan_operation,
+    },
+    inventory::Inventory,
+    sources::dump,
+    tui::{Event, Job},
+};
 use screen::{key, press, update};
 use serde_json::{Value, json};
 

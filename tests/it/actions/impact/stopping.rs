@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::{claim, explain::Objects};
-use redbutton::internal::redbutton::Tier;
+use redbutton::internal::gate::Tier;
 
 fn owned_by(kind: &str, name: &str) -> Value {
     json!({"labels": {"app": "web"}, "ownerReferences": [{"apiVersion": "apps/v1", "kind": kind, "name": name, "uid": name, "controller": true}]})

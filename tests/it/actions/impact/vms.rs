@@ -2,7 +2,15 @@
 
 use std::process::Command;
 
-use redbutton::internal::{domain::{ObjectRef, Profile, Time}, inventory::Inventory, redbutton::{ImpactLevel, OperationPlan, operation::{NodeOperation, ObjectOperation, Operation, PodOperation, VmOperation}, plan_operation}};
+use redbutton::internal::{
+    domain::{ObjectRef, Profile, Time},
+    gate::{
+        ImpactLevel, OperationPlan,
+        operation::{NodeOperation, ObjectOperation, Operation, PodOperation, VmOperation},
+        plan_operation,
+    },
+    inventory::Inventory,
+};
 use serde_json::{Value, json};
 
 use super::{cluster, explain::Objects, has_impact, losses, object, planned};

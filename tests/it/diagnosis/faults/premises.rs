@@ -1,6 +1,9 @@
 //! Premises and risks in a user's runbook.
 
-use redbutton::internal::{domain::ObjectRef, insight::diagnosis::{Cause, DiagnosisInput, Runbooks, diagnose, parse_runbooks}};
+use redbutton::internal::{
+    domain::ObjectRef,
+    insight::diagnosis::{Cause, DiagnosisInput, Runbooks, diagnose, parse_runbooks},
+};
 use serde_json::json;
 
 use super::resolve::crash;

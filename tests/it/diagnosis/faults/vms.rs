@@ -1,6 +1,10 @@
 //! KubeVirt VMs: one incident for each fault, and none for a pause or a restart.
 
-use redbutton::internal::{domain::Key, insight::diagnosis::{CheckResult, Diagnosis}, sources::dump};
+use redbutton::internal::{
+    domain::Key,
+    insight::diagnosis::{CheckResult, Diagnosis},
+    sources::dump,
+};
 use serde_json::{Value, json};
 
 use crate::common::{

@@ -3,7 +3,13 @@
 
 use std::path::{Path, PathBuf};
 
-use redbutton::internal::{redbutton::{ImpactLevel, operation::{NodeOperation, Operation, PodOperation, VmOperation}}, sources::dump};
+use redbutton::internal::{
+    gate::{
+        ImpactLevel,
+        operation::{NodeOperation, Operation, PodOperation, VmOperation},
+    },
+    sources::dump,
+};
 use serde_json::json;
 
 use crate::{

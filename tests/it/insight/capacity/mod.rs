@@ -7,7 +7,13 @@ mod known_faults;
 mod placement;
 mod what_if;
 
-use redbutton::internal::{config::profile, domain::Profile, insight::capacity::{Answer, Forecast, Level, WorkloadRequest, what_if, with_reserve}, inventory::Inventory, sources::dump};
+use redbutton::internal::{
+    config::profile,
+    domain::Profile,
+    insight::capacity::{Answer, Forecast, Level, WorkloadRequest, what_if, with_reserve},
+    inventory::Inventory,
+    sources::dump,
+};
 use serde_json::{Value, json};
 
 /// Returns a node with capacity for 10 cores, 10 GiB and 10 pods.

@@ -2,7 +2,16 @@
 
 use std::{path::Path, process::Command};
 
-use redbutton::internal::{domain::{ObjectRef, Profile, Time}, inventory::Inventory, redbutton::{ImpactLevel, ImpactLine, operation::{NodeOperation, Operation, PodOperation, WorkloadOperation}, plan_operation}, sources::dump};
+use redbutton::internal::{
+    domain::{ObjectRef, Profile, Time},
+    gate::{
+        ImpactLevel, ImpactLine,
+        operation::{NodeOperation, Operation, PodOperation, WorkloadOperation},
+        plan_operation,
+    },
+    inventory::Inventory,
+    sources::dump,
+};
 use serde_json::{Value, json};
 
 use crate::{

@@ -1,6 +1,9 @@
 //! The layouts of `kubectl cluster-info dump`, OpenShift Insights and troubleshoot.sh.
 
-use redbutton::internal::{domain::{Freshness, Kind}, sources::dump::manifests};
+use redbutton::internal::{
+    domain::{Freshness, Kind},
+    sources::dump::manifests,
+};
 
 use super::*;
 

@@ -7,7 +7,10 @@ mod texts;
 
 use std::io::{Cursor, Write};
 
-use redbutton::internal::{domain::{Key, LogKey}, sources::dump::{Dump, read}};
+use redbutton::internal::{
+    domain::{Key, LogKey},
+    sources::dump::{Dump, read},
+};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 

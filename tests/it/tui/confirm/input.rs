@@ -4,7 +4,12 @@
 use std::time::Duration;
 
 use crossterm::event::KeyCode;
-use redbutton::internal::{domain::{DisruptionBudget, Key, Object}, inventory::{Identity, ObjectChange, Update}, redbutton::{DryRun, Outcome, Rules}, tui::{App, Event, Job}};
+use redbutton::internal::{
+    domain::{DisruptionBudget, Key, Object},
+    gate::{DryRun, Outcome, Rules},
+    inventory::{Identity, ObjectChange, Update},
+    tui::{App, Event, Job},
+};
 
 use super::{
     HOMER, NODE, PVC, SIZES, add_pods, app_with_closed_glass, armed, control, drawn, executes, key,

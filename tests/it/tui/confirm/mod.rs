@@ -8,7 +8,12 @@ mod opening;
 use std::{collections::BTreeMap, time::Duration};
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
-use redbutton::internal::{domain::{Custom, Freshness, Key, Kind, Object, Pod}, inventory::{Identity, ObjectChange, Update}, redbutton::{DryRun, Glass, OperationPlan, Rules}, tui::{App, Event, Job}};
+use redbutton::internal::{
+    domain::{Custom, Freshness, Key, Kind, Object, Pod},
+    gate::{DryRun, Glass, OperationPlan, Rules},
+    inventory::{Identity, ObjectChange, Update},
+    tui::{App, Event, Job},
+};
 use render::drawn;
 use screen::{key, press, update};
 use serde_json::{Value, json};

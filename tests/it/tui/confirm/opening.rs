@@ -1,7 +1,10 @@
 //! What a confirmation says first, and the screen behind it.
 
 use ratatui::style::{Color, Modifier};
-use redbutton::internal::{redbutton::{DryRun, Glass, Rules}, tui::App};
+use redbutton::internal::{
+    gate::{DryRun, Glass, Rules},
+    tui::App,
+};
 
 use super::{
     HOMER, NODE, PVC, SIZES, app_with_closed_glass, armed, drawn, open_dialog, press, screen,

@@ -1,6 +1,9 @@
 //! The namespace, selector and kind of a table, as the command bar names them.
 
-use redbutton::internal::{sources::dump::read, tui::{Event, Job}};
+use redbutton::internal::{
+    sources::dump::read,
+    tui::{Event, Job},
+};
 use serde_json::json;
 
 use super::{KeyCode, assert_shows, contexts::context_switch, shown};

@@ -9,7 +9,13 @@ mod sticky;
 use std::collections::BTreeSet;
 
 use crossterm::event::KeyCode;
-use redbutton::internal::{domain::{Freshness, Key, Kind, Object, ObjectRef, Pod, PveNode, PveState, Time}, insight::timeline::{ChangeKind, TimedChange}, inventory::{ObjectChange, SourceId, SourceState, SourceStatus, Update}, journal::{EntryKind, Record, Registry}, tui::{App, ContextSwitch, Event, Job, Keymap, StartMode}};
+use redbutton::internal::{
+    domain::{Freshness, Key, Kind, Object, ObjectRef, Pod, PveNode, PveState, Time},
+    insight::timeline::{ChangeKind, TimedChange},
+    inventory::{ObjectChange, SourceId, SourceState, SourceStatus, Update},
+    journal::{EntryKind, Record, Registry},
+    tui::{App, ContextSwitch, Event, Job, Keymap, StartMode},
+};
 use render::drawn;
 use screen::{app, key, press, theme, update};
 

@@ -1,7 +1,10 @@
 //! Commits that Argo CD has not seen when a dialog opens. `tests/real/argocd` checks the same against
 //! a real server.
 
-use redbutton::internal::{domain::{Profile, Time}, redbutton::{DryRun, ImpactLevel, OperationPlan, Outcome, operation::Operation}};
+use redbutton::internal::{
+    domain::{Profile, Time},
+    gate::{DryRun, ImpactLevel, OperationPlan, Outcome, operation::Operation},
+};
 use serde_json::json;
 
 use super::{

@@ -3,7 +3,13 @@
 
 use std::time::Duration;
 
-use redbutton::internal::{domain::{SyncStatus, Time}, redbutton::{ArgoWriter, DryRun, GateError, Glass, OperationPlan, Outcome, operation::{AppOperation, Operation}}};
+use redbutton::internal::{
+    domain::{SyncStatus, Time},
+    gate::{
+        ArgoWriter, DryRun, GateError, Glass, OperationPlan, Outcome,
+        operation::{AppOperation, Operation},
+    },
+};
 use serde_json::json;
 
 use super::{

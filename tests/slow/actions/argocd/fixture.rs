@@ -6,7 +6,16 @@ use std::{
 };
 
 use kube::config::{KubeConfigOptions, Kubeconfig};
-use redbutton::internal::{domain::{App, AppResource, Key, ObjectRef, Profile, Time}, inventory::{Inventory, Update}, lab::{Options, Running}, redbutton::{ArgoWriter, Authorized, DryRun, ImpactLevel, OperationPlan, Outcome, Refusal, Writer, operation::Operation, plan_change, plan_operation}, sources::argocd};
+use redbutton::internal::{
+    domain::{App, AppResource, Key, ObjectRef, Profile, Time},
+    gate::{
+        ArgoWriter, Authorized, DryRun, ImpactLevel, OperationPlan, Outcome, Refusal, Writer,
+        operation::Operation, plan_change, plan_operation,
+    },
+    inventory::{Inventory, Update},
+    lab::{Options, Running},
+    sources::argocd,
+};
 use serde_json::Value;
 use tokio::{sync::mpsc, task::JoinHandle};
 

@@ -10,7 +10,14 @@ mod via_kube;
 
 use failures::snapshot;
 use fixture::{ArgoFixture, WORKER};
-use redbutton::internal::{domain::{Phase, SyncStatus, Time}, journal::Journal, redbutton::{DryRun, Glass, ImpactLevel, Outcome, Refusal, SyncOptions, Tier, operation::{AppOperation, Operation}}};
+use redbutton::internal::{
+    domain::{Phase, SyncStatus, Time},
+    gate::{
+        DryRun, Glass, ImpactLevel, Outcome, Refusal, SyncOptions, Tier,
+        operation::{AppOperation, Operation},
+    },
+    journal::Journal,
+};
 use serde_json::json;
 
 const SYNC: Operation = Operation::App(AppOperation::Sync(SyncOptions {

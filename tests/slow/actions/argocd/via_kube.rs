@@ -2,7 +2,16 @@
 
 use futures::StreamExt;
 use kube::core::WatchEvent;
-use redbutton::internal::{domain::{AppVia, Object, ObjectRef, Profile, Time}, inventory::{Inventory, ObjectChange, Update}, redbutton::{DryRun, ImpactLevel, OperationPlan, Outcome, SyncOptions, Target, operation::{AppOperation, Operation, WorkloadOperation}, plan_operation}, sources::argocd};
+use redbutton::internal::{
+    domain::{AppVia, Object, ObjectRef, Profile, Time},
+    gate::{
+        DryRun, ImpactLevel, OperationPlan, Outcome, SyncOptions, Target,
+        operation::{AppOperation, Operation, WorkloadOperation},
+        plan_operation,
+    },
+    inventory::{Inventory, ObjectChange, Update},
+    sources::argocd,
+};
 use serde_json::{Value, json};
 
 use super::{

@@ -1,6 +1,15 @@
 //! Every Kubernetes and KubeVirt action, paired with an object that it applies to.
 
-use redbutton::internal::{domain::ObjectRef, redbutton::{OperationPlan, Target, operation::{AppOperation, JobOperation, NodeOperation, ObjectOperation, Operation, PodOperation, StorageOperation, VmOperation, WorkloadOperation}}};
+use redbutton::internal::{
+    domain::ObjectRef,
+    gate::{
+        OperationPlan, Target,
+        operation::{
+            AppOperation, JobOperation, NodeOperation, ObjectOperation, Operation, PodOperation,
+            StorageOperation, VmOperation, WorkloadOperation,
+        },
+    },
+};
 use serde_json::{Value, json};
 
 use super::{KubeUser, World, actions, healthy_deployment, path};

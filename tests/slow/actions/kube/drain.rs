@@ -1,6 +1,9 @@
 //! Draining several nodes together.
 
-use redbutton::internal::redbutton::{OperationPlan, Outcome, operation::{NodeOperation, Operation}};
+use redbutton::internal::gate::{
+    OperationPlan, Outcome,
+    operation::{NodeOperation, Operation},
+};
 use serde_json::Value;
 
 use super::{World, actions};

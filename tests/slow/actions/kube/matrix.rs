@@ -2,7 +2,13 @@
 
 use std::time::{Duration, Instant};
 
-use redbutton::internal::{domain::Time, redbutton::{DryRun, GateError, Glass, OperationPlan, Outcome, operation::{NodeOperation, Operation, PodOperation, VmOperation}}};
+use redbutton::internal::{
+    domain::Time,
+    gate::{
+        DryRun, GateError, Glass, OperationPlan, Outcome,
+        operation::{NodeOperation, Operation, PodOperation, VmOperation},
+    },
+};
 
 use super::{KubeUser, TIMEOUT, World, actions, cases, cases::ActionCase};
 

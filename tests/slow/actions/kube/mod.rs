@@ -10,7 +10,12 @@ mod vms;
 use std::time::{Duration, Instant};
 
 use actions::{KubeUser, target};
-use redbutton::internal::redbutton::{DryRun, Outcome, operation::{NodeOperation, Operation, PodOperation, StorageOperation, VmOperation, WorkloadOperation}};
+use redbutton::internal::gate::{
+    DryRun, Outcome,
+    operation::{
+        NodeOperation, Operation, PodOperation, StorageOperation, VmOperation, WorkloadOperation,
+    },
+};
 use serde_json::{Value, json};
 use world::World;
 

@@ -2,7 +2,10 @@
 
 use std::time::Duration;
 
-use redbutton::internal::redbutton::{Outcome, operation::{Operation, PodOperation, VmOperation}};
+use redbutton::internal::gate::{
+    Outcome,
+    operation::{Operation, PodOperation, VmOperation},
+};
 use serde_json::{Value, json};
 
 use super::{TIMEOUT, World, actions};

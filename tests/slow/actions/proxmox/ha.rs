@@ -1,6 +1,9 @@
 //! Guests that the HA manager controls.
 
-use redbutton::internal::{domain::LogBook, insight::{diagnosis::DiagnosisInput, incidents::survey}};
+use redbutton::internal::{
+    domain::LogBook,
+    insight::{diagnosis::DiagnosisInput, incidents::survey},
+};
 
 use super::{
     states::{has_impact, lab_with, symptom_lines, vm},

@@ -16,7 +16,22 @@ mod volumes;
 
 use std::{sync::Arc, time::Duration};
 
-use redbutton::internal::{domain::{Guest, ObjectRef, Profile, Time}, inventory::{Inventory, SourceState}, journal::{Journal, Registry}, lab::{self, PveAccount}, redbutton::{DryRun, OperationPlan, Outcome, PveWriter, Refusal, Writer, command::{judge_line, plan_command}, operation::{GuestOperation, Operation}, plan_operation}, sources::{RequestTimeout, proxmox::{self, Credentials, ProxmoxSettings}}};
+use redbutton::internal::{
+    domain::{Guest, ObjectRef, Profile, Time},
+    gate::{
+        DryRun, OperationPlan, Outcome, PveWriter, Refusal, Writer,
+        command::{judge_line, plan_command},
+        operation::{GuestOperation, Operation},
+        plan_operation,
+    },
+    inventory::{Inventory, SourceState},
+    journal::{Journal, Registry},
+    lab::{self, PveAccount},
+    sources::{
+        RequestTimeout,
+        proxmox::{self, Credentials, ProxmoxSettings},
+    },
+};
 use tokio::sync::mpsc;
 
 /// Long enough for any task of the lab; a hang fails the test.
@@ -382,7 +397,8 @@ async fn actions_on_a_locked_guest_are_refused() {
     }
     // A lock that was taken after the plan was shown is detected before the request.
     let mut unlocked = inventory.clone();
-    let mut state = redbutton::internal::domain::PveState::clone(unlocked.proxmox.values().next().unwrap());
+    let mut state =
+        redbutton::internal::domain::PveState::clone(unlocked.proxmox.values().next().unwrap());
     for guest in &mut state.guests {
         guest.lock = "".into();
     }

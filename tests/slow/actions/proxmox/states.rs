@@ -1,6 +1,6 @@
 //! Abnormal VM states, backups that do not count, old backup failures and rollback privileges.
 
-use redbutton::internal::{insight::symptoms::symptoms, redbutton::DataAtRisk};
+use redbutton::internal::{gate::DataAtRisk, insight::symptoms::symptoms};
 
 use super::*;
 

@@ -1,6 +1,11 @@
 //! A guest's backup counts volume by volume.
 
-use redbutton::internal::{domain::PveState, insight::policy::{Extras, Question, judge}, inventory::Update, redbutton::DataAtRisk};
+use redbutton::internal::{
+    domain::PveState,
+    gate::DataAtRisk,
+    insight::policy::{Extras, Question, judge},
+    inventory::Update,
+};
 
 use super::{
     states::{has_impact, lab_with, rollback},

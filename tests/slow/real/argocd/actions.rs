@@ -3,7 +3,13 @@
 use std::panic::AssertUnwindSafe;
 
 use futures::FutureExt;
-use redbutton::internal::{domain::{AppVia, ObjectRef}, redbutton::{ArgoWriter, DryRun, Outcome, SyncOptions, operation::{AppOperation, ObjectOperation, Operation, WorkloadOperation}}};
+use redbutton::internal::{
+    domain::{AppVia, ObjectRef},
+    gate::{
+        ArgoWriter, DryRun, Outcome, SyncOptions,
+        operation::{AppOperation, ObjectOperation, Operation, WorkloadOperation},
+    },
+};
 use serde_json::{Value, json};
 
 use super::{

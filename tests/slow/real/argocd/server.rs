@@ -177,7 +177,7 @@ impl ArgoCd {
             url: format!("https://localhost:{}", self.port),
             credentials,
             session: Session::default(),
-timeout: Default::default(),
+            timeout: Default::default(),
             ca_file: Some(self.ca_file()),
             fingerprint: None,
             relist: ArgoSettings::RELIST,

@@ -2,7 +2,15 @@
 
 use std::any::Any;
 
-use redbutton::internal::{domain::{AppVia, Key, Kind, ObjectRef, Profile, Time}, inventory::{Inventory, Update}, journal::Journal, redbutton::{ArgoWriter, DryRun, OperationPlan, Outcome, Writer, operation::Operation, plan_operation}, sources::argocd};
+use redbutton::internal::{
+    domain::{AppVia, Key, Kind, ObjectRef, Profile, Time},
+    gate::{
+        ArgoWriter, DryRun, OperationPlan, Outcome, Writer, operation::Operation, plan_operation,
+    },
+    inventory::{Inventory, Update},
+    journal::Journal,
+    sources::argocd,
+};
 use tokio::sync::mpsc;
 
 use super::{

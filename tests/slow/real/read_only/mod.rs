@@ -14,7 +14,13 @@ use std::{
     time::Duration,
 };
 
-use redbutton::internal::{journal::Registry, redbutton::{Tier, command::{Verdict, judge_line}}};
+use redbutton::internal::{
+    gate::{
+        Tier,
+        command::{Verdict, judge_line},
+    },
+    journal::Registry,
+};
 use serde_json::{Value, json};
 
 use super::{

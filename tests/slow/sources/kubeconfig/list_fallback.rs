@@ -13,7 +13,11 @@ use axum::{
     middleware::{Next, from_fn},
     response::{IntoResponse, Response},
 };
-use redbutton::internal::{domain::{Freshness, Kind}, inventory::SourceId, sources::kube::KubeSettings};
+use redbutton::internal::{
+    domain::{Freshness, Kind},
+    inventory::SourceId,
+    sources::kube::KubeSettings,
+};
 
 use super::{KubeconfigFixture, console::Console, tls_proxy};
 use crate::support::watch::watch_cluster;

@@ -26,7 +26,11 @@ use std::{
 };
 
 use base64::Engine;
-use redbutton::internal::{inventory::{SourceId, SourceState, Update}, lab::{Options, Running}, sources::kube::KubeSettings};
+use redbutton::internal::{
+    inventory::{SourceId, SourceState, Update},
+    lab::{Options, Running},
+    sources::kube::KubeSettings,
+};
 use tokio::sync::mpsc;
 
 /// A running lab and the parts of its kubeconfig.

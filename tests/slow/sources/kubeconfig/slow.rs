@@ -9,7 +9,11 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use futures::future::{self, BoxFuture, FutureExt};
-use redbutton::internal::{domain::{Freshness, Kind}, inventory::SourceId, sources::kube::KubeSettings};
+use redbutton::internal::{
+    domain::{Freshness, Kind},
+    inventory::SourceId,
+    sources::kube::KubeSettings,
+};
 use regex::Regex;
 
 use super::{KubeconfigFixture, console::Console, output_text, tls_proxy};

@@ -3,7 +3,15 @@
 
 use std::time::Duration;
 
-use redbutton::internal::{domain::{Guest, ProbeOutcome, PveState}, inventory::{Inventory, SourceId}, lab::{PveAccount, PveRelease, PveSetup}, sources::{probe, proxmox::{Credentials, ProxmoxSettings}}};
+use redbutton::internal::{
+    domain::{Guest, ProbeOutcome, PveState},
+    inventory::{Inventory, SourceId},
+    lab::{PveAccount, PveRelease, PveSetup},
+    sources::{
+        probe,
+        proxmox::{Credentials, ProxmoxSettings},
+    },
+};
 use tokio::sync::{mpsc, watch};
 
 use super::{

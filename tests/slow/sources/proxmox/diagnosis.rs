@@ -1,6 +1,18 @@
 //! What the source reads of faulty guests, storages and hosts, and what is diagnosed from it.
 
-use redbutton::internal::{domain::{Guest, LogBook, ObjectRef, Profile, PveState, Time}, insight::{diagnosis::{CheckResult, Diagnosis, DiagnosisInput, Runbooks, diagnose}, incidents::survey}, inventory::{Inventory, Update}, lab::{PveAccount, PveSetup, Running}, sources::{dump::{self, CaptureExtras}, proxmox}};
+use redbutton::internal::{
+    domain::{Guest, LogBook, ObjectRef, Profile, PveState, Time},
+    insight::{
+        diagnosis::{CheckResult, Diagnosis, DiagnosisInput, Runbooks, diagnose},
+        incidents::survey,
+    },
+    inventory::{Inventory, Update},
+    lab::{PveAccount, PveSetup, Running},
+    sources::{
+        dump::{self, CaptureExtras},
+        proxmox,
+    },
+};
 
 use super::{
     console::start_console,

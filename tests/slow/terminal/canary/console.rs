@@ -1,7 +1,13 @@
 //! The screens of the console, and the output and the journal entries of typed commands.
 
 use ratatui::buffer::Cell;
-use redbutton::internal::{domain::{DiffLine, Key, Kind}, sources::{argocd::{ArgoSettings, Credentials, Session, details}, dump}};
+use redbutton::internal::{
+    domain::{DiffLine, Key, Kind},
+    sources::{
+        argocd::{ArgoSettings, Credentials, Session, details},
+        dump,
+    },
+};
 use serde_json::{Value, json};
 
 use super::{
@@ -177,7 +183,7 @@ async fn a_diff_hides_both_sides_and_shows_which_secrets_changed() {
         url: server.url(),
         credentials: Credentials::Token("madeup".into()),
         session: Session::default(),
-timeout: Default::default(),
+        timeout: Default::default(),
         ca_file: None,
         fingerprint: None,
         relist: ArgoSettings::RELIST,

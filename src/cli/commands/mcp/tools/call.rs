@@ -4,13 +4,11 @@ use std::{path::PathBuf, sync::Arc};
 
 use crate::{
     cli::{commands::mcp::answer::ToolError, namespace, output::reads, subject},
+    context::Ctx,
     domain::{ObjectRef, Subject},
     insight::{diagnosis::Runbooks, volumes::backup},
-    runtime::{
-        context::Ctx,
-        runbooks::LazyRunbooks,
-        snapshot::{Follower, Snapshot},
-    },
+    snapshot::{Follower, Snapshot},
+    stores::runbooks::LazyRunbooks,
 };
 
 /// Advice for a name that does not resolve.

@@ -5,8 +5,8 @@ use serde::Deserialize;
 
 use super::{ReadTool, ToolError, call::Call};
 use crate::{
-    push_check::{Checker, revisions_of_checkout},
-    runtime::manifests::checkouts_of,
+    check::{Checker, revisions_of_checkout},
+    snapshot::manifests::checkouts_of,
 };
 
 #[derive(Deserialize, JsonSchema)]

@@ -5,17 +5,15 @@ use serde::Deserialize;
 
 use super::{Call, ReadTool, ToolError, overview};
 use crate::{
+    assistant::collect,
     cli::output::{ALL_IN_JSON, alerts, diagnosis::text},
     domain::ObjectRef,
     insight::{
         alerts::Alerts,
         diagnosis::{Conclusion, Diagnosis},
     },
-    runtime::journal,
-    workflows::{
-        evidence,
-        investigate::{Depth, diagnose_object},
-    },
+    investigation::{Depth, diagnose_object},
+    stores::journal,
 };
 
 #[derive(Deserialize, JsonSchema)]
@@ -105,7 +103,7 @@ impl ReadTool for EvidenceTool {
         call.prefer(self.namespace);
         let object = call.find(&self.subject).await?;
         let runbooks = call.runbooks().await;
-        let evidence = evidence::collect(&call.ctx, &mut call.snapshot, &runbooks, &object).await;
+        let evidence = collect::collect(&call.ctx, &mut call.snapshot, &runbooks, &object).await;
         Ok(evidence.ok_or_else(|| no_diagnosis(&object))?.markdown())
     }
 }

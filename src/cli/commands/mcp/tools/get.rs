@@ -6,6 +6,7 @@ use serde_json::Value;
 
 use super::{Call, ReadTool, ToolError, call::LIST_NAMES};
 use crate::{
+    assistant::collect,
     cli::{namespace::concerns, subject::unknown_kind},
     domain::{
         ApiKind, CompactSort, Conditions, Kind, Lookup, Object, ObjectRef, Text, counted,
@@ -13,9 +14,8 @@ use crate::{
     },
     insight::{health::status, volumes::backup::Backups},
     inventory::{DetailKey, Inventory},
-    runtime::{fetcher::Batch, snapshot::Snapshot},
+    snapshot::{Snapshot, fetcher::Batch},
     sources::kube::KubeReader,
-    workflows::evidence,
     yaml,
 };
 
@@ -42,7 +42,7 @@ impl ReadTool for Get {
         }
         call.prefer(self.namespace);
         let object = call.find(subject).await?;
-        let manifest = evidence::whole_manifest(&call.ctx, &call.snapshot, &object).await;
+        let manifest = collect::whole_manifest(&call.ctx, &call.snapshot, &object).await;
         let advice = "`diagnose` and `evidence` show what else is known about it.";
         let manifest = manifest.map_err(|err| ToolError::new(err, advice))?;
         let text = yaml::to_string(&manifest).map_err(|err| ToolError::new(err, advice))?;

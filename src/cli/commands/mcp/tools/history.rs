@@ -14,7 +14,7 @@ use crate::{
     },
     domain::{CompactSort, Kind, counted},
     insight::timeline::{suspect, timeline},
-    runtime::journal,
+    stores::journal,
 };
 
 #[derive(Deserialize, JsonSchema)]

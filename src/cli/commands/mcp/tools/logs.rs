@@ -12,7 +12,7 @@ use crate::{
     },
     inventory::Inventory,
     mask::LogMasker,
-    runtime::{fetcher::Batch, snapshot::Snapshot},
+    snapshot::{Snapshot, fetcher::Batch},
 };
 
 const DEFAULT_LINES: usize = 100;

@@ -10,11 +10,8 @@ use crate::{
         report::{collect, print},
     },
     insight::{alerts::Alerts, diagnosis::Description},
-    runtime::manifests::Located,
-    workflows::{
-        investigate::{self, Depth},
-        policy::evaluate,
-    },
+    investigation::{self, Depth, policy::evaluate},
+    snapshot::manifests::Located,
 };
 
 #[derive(Deserialize, JsonSchema)]
@@ -38,7 +35,7 @@ impl ReadTool for Overview {
 /// Scans for incidents, and returns the report on the selected namespace.
 pub(super) async fn report(call: &mut Call<'_>, depth: Depth<'_>) -> String {
     let runbooks = call.runbooks().await;
-    let scan = investigate::scan(&call.ctx, &mut call.snapshot, &runbooks, depth).await;
+    let scan = investigation::scan(&call.ctx, &mut call.snapshot, &runbooks, depth).await;
     let ctx = &call.ctx;
     let snapshot = &call.snapshot;
     let alerts = Alerts::link(&snapshot.inventory, &scan.incidents);

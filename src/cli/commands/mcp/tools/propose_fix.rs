@@ -10,11 +10,10 @@ use super::{
 use crate::{
     domain::{
         ObjectRef,
-        edit::{EditOp, FieldEdit, Proposal},
+        edit::{EditOp, FieldEdit, FieldValue, Proposal},
     },
     fix::{FixError, FixSubject, Fixer},
-    insight::fix::FieldValue,
-    redbutton::git::PreparedFix,
+    gate::git::PreparedFix,
 };
 
 const GIVE_VALUES: &str =

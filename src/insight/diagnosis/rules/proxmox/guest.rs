@@ -63,8 +63,12 @@ fn has_fault(cx: &mut Context<'_>, guest: &Guest, state: &PveState) -> bool {
         expected_state(cx, guest);
     }
     // It is no incident if the guest need not run, but whoever asks wants to know.
-    let start = if is_down { None } else { state.failed_start(guest) };
-if let Some(start) = start {
+    let start = if is_down {
+        None
+    } else {
+        state.failed_start(guest)
+    };
+    if let Some(start) = start {
         down::failed_start(cx, guest, start);
     }
     let lacks_room = root_disk(cx, guest) | memory(cx, guest);

@@ -1,0 +1,28 @@
+//! The steps before a cleared command starts.
+
+use crate::{
+    changes::writer::{DryRunError, WriteConnection, executor},
+    context::Ctx,
+    gate::{NotStarted, Running, command::ClearedCommand},
+};
+
+/// The reason why a cleared command must not start.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum BeginError {
+    #[error(transparent)]
+    Recheck(#[from] DryRunError),
+    #[error(transparent)]
+    NotStarted(#[from] NotStarted),
+}
+
+/// Checks that a command still does what was confirmed, and journals its intent.
+pub(crate) async fn begin(
+    cleared: &ClearedCommand,
+    who: &str,
+    ctx: &Ctx,
+) -> Result<Running, BeginError> {
+    if let Some(plan) = cleared.plan() {
+        WriteConnection::recheck(ctx, plan).await?;
+    }
+    Ok(cleared.begin(&executor(ctx, who)).await?)
+}

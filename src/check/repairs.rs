@@ -1,0 +1,91 @@
+//! Makes one patch of the repairs that a check has found.
+
+use super::report::CheckReport;
+use crate::{
+    check::rules::ObjectResult,
+    domain::edit::{EditOp, FieldPath},
+    gitops::{self, comparison::RepoDiff},
+};
+
+impl CheckReport {
+    /// Keeps the repairs that can be written to the working tree, as a diff. The findings describe the others.
+    pub(super) fn add_patch(&mut self, diff: &RepoDiff) {
+        // Only `fix` can ask whether a setting may go.
+        self.repairable
+            .retain(|result| result.repair.iter().all(|repair| repair.dropped.is_empty()));
+        let mut broken = diff.apps.iter().filter(|app| app.cannot_sync()).peekable();
+        if self.repairable.is_empty() && broken.peek().is_none() {
+            return;
+        }
+        let Ok(mut scratch) = diff.scratch() else {
+            return;
+        };
+        for app in broken {
+            for path in scratch.corrected_paths(&app.new) {
+                scratch.edit_path(&path).ok();
+            }
+        }
+        let mut edited_apps = Vec::new();
+        self.repairable.retain(|result| {
+            let app = &diff.apps[result.sync].new;
+            match &result.repair {
+                Some(repair) if !repair.is_of_app => {
+                    scratch.edit(app, &result.object, &repair.edits).is_ok()
+                }
+                Some(repair) if !edited_apps.contains(&result.sync) => {
+                    edited_apps.push(result.sync);
+                    diff.locate_app(result.sync, &FieldPath::default())
+                        .is_some_and(|(file, _)| {
+                            scratch.edit_application(app, &file, &repair.edits).is_ok()
+                        })
+                }
+                _ => false,
+            }
+        });
+        let changes = scratch.into_changes();
+        let can_be_shown =
+            !changes.is_empty() && changes.iter().all(|change| gitops::inspect(change).is_ok());
+        self.patch = can_be_shown.then(|| changes.iter().map(gitops::diff_of).collect());
+    }
+}
+
+/// The words besides `true` and `false` that YAML 1.1 reads as booleans.
+const BOOLEAN_WORDS: [&str; 6] = ["yes", "no", "on", "off", "y", "n"];
+
+/// Makes a repair that quotes a boolean quote the word in the file, which may be `yes` or `off`.
+pub(super) fn quote_as_written(results: &mut [ObjectResult], diff: &RepoDiff) {
+    for result in results {
+        let Some(edit) = result
+            .repair
+            .as_mut()
+            .and_then(|repair| repair.edits.first_mut())
+        else {
+            continue;
+        };
+        let EditOp::Set(quoted) = &mut edit.op else {
+            continue;
+        };
+        if !matches!(quoted.as_str(), Some("true" | "false")) {
+            continue;
+        }
+        let line = diff
+            .locate(result.sync, &result.object, &edit.path)
+            .map(|place| diff.line_at(&place))
+            .unwrap_or_default();
+        let words = line
+            .split('#')
+            .next()
+            .unwrap_or_default()
+            .split([' ', ',', '[', ']', '{', '}']);
+        let mut booleans = words.filter(|word| {
+            BOOLEAN_WORDS
+                .iter()
+                .chain(&["true", "false"])
+                .any(|known| known.eq_ignore_ascii_case(word))
+        });
+        match (booleans.next(), booleans.next()) {
+            (Some(word), None) => *quoted = word.into(),
+            _ => result.repair = None,
+        }
+    }
+}

@@ -1,0 +1,95 @@
+//! Impact lines about the node that a VM migrates to.
+
+use crate::{
+    domain::{Kind, Pod, Vmi},
+    gate::{
+        ImpactLevel, OperationPlan,
+        model::prediction::Prediction,
+        planner::impact::{context::ImpactContext, placement},
+    },
+    insight::{
+        capacity::{Forecast, PodPlacement},
+        vm_fate::{Fate, failed_migrations, is_pinned, on_eviction},
+    },
+};
+
+/// Returns the virt-launcher pod that a VM runs in now.
+pub(super) fn launcher<'a>(cx: &ImpactContext<'a>, vmi: &'a Vmi) -> Option<&'a Pod> {
+    let mut pods = cx.inventory.launchers(vmi).map(|pod| &**pod);
+    pods.find(|pod| !pod.is_finished() && pod.node.as_ref() == Some(&vmi.node))
+}
+
+/// Describes the migrations of a VM that failed since its last successful one.
+pub(super) fn failures(cx: &ImpactContext<'_>, vmi: &Vmi) -> Option<String> {
+    let migrations = cx.inventory.migrations.in_namespace(vmi.meta.namespace());
+    failed_migrations(vmi, migrations.map(|migration| &**migration))
+}
+
+/// Adds the likely target node of a VM, given that the plan's other VMs migrate too.
+/// Returns whether there may be one.
+pub(super) fn of_migration(plan: &mut OperationPlan, cx: &ImpactContext<'_>, vmi: &Vmi) -> bool {
+    let vmis = cx.targets.iter();
+    let vmis = vmis.filter_map(|key| cx.inventory.vmis.get(key));
+    let launchers = vmis.filter_map(|vmi| launcher(cx, vmi)).collect();
+    of_target(plan, cx, vmi, launchers)
+}
+
+/// Adds the likely target node of the VM in an evicted pod, given the plan's other evictions.
+/// Returns whether there may be one.
+pub(super) fn of_evacuation(plan: &mut OperationPlan, cx: &ImpactContext<'_>, vmi: &Vmi) -> bool {
+    let pods = cx.targets.iter();
+    let pods = pods.filter_map(|key| cx.inventory.pods.get(key));
+    let launchers = pods
+        .map(|pod| &**pod)
+        .filter(|pod| matches!(on_eviction(cx.inventory, pod), Some((_, Fate::Migrates))));
+    of_target(plan, cx, vmi, launchers.collect())
+}
+
+fn of_target(
+    plan: &mut OperationPlan,
+    cx: &ImpactContext<'_>,
+    vmi: &Vmi,
+    launchers: Vec<&Pod>,
+) -> bool {
+    if let Some(failures) = failures(cx, vmi) {
+        plan.add_impact(ImpactLevel::Caution, format!("so far, {failures}"));
+    }
+    let node = &vmi.node;
+    let pod = if cx.inventory.nodes.is_empty() {
+        None
+    } else {
+        launcher(cx, vmi)
+    };
+    let Some(pod) = pod else {
+        let text = format!(
+            "whether it fits on another node: it runs on {node}, but its pod or the nodes are not known"
+        );
+        plan.add_impact(ImpactLevel::Unknown, text);
+        return true;
+    };
+    let forecast = Forecast::of_migrations(cx.inventory, launchers);
+    let Some(found) = forecast.placement(&pod.meta.key) else {
+        return true;
+    };
+    let (weight, text) = match found {
+        PodPlacement::On(target) => (ImpactLevel::Plain, format!("and fits on {target}")),
+        PodPlacement::Tight(reason) => (
+            ImpactLevel::Caution,
+            format!("and the other nodes are tight: {reason}"),
+        ),
+        PodPlacement::Nowhere(reason) => {
+            let reason = if is_pinned(cx.inventory, vmi) {
+                format!("the VM is pinned to {node}")
+            } else {
+                format!("it cannot be scheduled on any other node now: {reason}")
+            };
+            plan.predict(Kind::Vm.at(&vmi.meta.key), Prediction::NotMigrated(reason));
+            placement::of_forecast(plan, &forecast);
+            return false;
+        }
+    };
+    plan.add_impact(weight, format!("it runs on {node}, {text}"));
+    placement::of_forecast(plan, &forecast);
+    placement::of_limits(plan);
+    true
+}

@@ -1,0 +1,107 @@
+//! Impact of starting, stopping, restarting, pausing and migrating a VM.
+
+use super::{guest, placement};
+use crate::{
+    domain::{Key, Vm},
+    gate::{ImpactLevel, ImpactLine, OperationPlan, planner::impact::context::ImpactContext},
+    insight::vm_fate::{
+        RunStrategy, VmRequest, VmState, has_pending_start, stops_by_halting, strategy_after,
+    },
+};
+
+/// Adds the impact of a request to KubeVirt on a VM or VMI.
+pub(in crate::gate) fn of_request(
+    plan: &mut OperationPlan,
+    cx: &ImpactContext<'_>,
+    key: &Key,
+    request: VmRequest,
+    state: &VmState<'_>,
+) {
+    let vm = cx.inventory.vms.get(key);
+    let vmi = cx.inventory.vmis.get(key);
+    let boots = matches!(request, VmRequest::Start | VmRequest::Restart);
+    let may_fit = !boots || vm.is_none_or(|vm| guest::of_boot(plan, cx, vm));
+    if request != VmRequest::Migrate || vmi.is_none_or(|vmi| placement::of_migration(plan, cx, vmi))
+    {
+        plan.impact
+            .push(effect(request, state.has_guest(), may_fit));
+    }
+    if let Some(vm) = vm {
+        of_run_strategy(plan, vm, request);
+    }
+    let shuts_down = state.has_guest() && matches!(request, VmRequest::Stop | VmRequest::Restart);
+    match (request, vmi) {
+        (VmRequest::Pause, Some(vmi)) => guest::of_outage(plan, cx, vmi),
+
+        (_, Some(vmi)) if shuts_down => guest::of_shutdown(plan, cx, vmi),
+        (_, None) if shuts_down => {
+            if let Some(vm) = vm {
+                guest::of_disks(plan, &vm.spec);
+            }
+        }
+        _ => {}
+    }
+}
+
+/// The effect of a request on the guest.
+fn effect(request: VmRequest, has_guest: bool, may_fit: bool) -> ImpactLine {
+    use ImpactLevel::{Caution, Plain};
+    let (weight, text, plural) = match (request, has_guest, may_fit) {
+        (VmRequest::Start, _, true) | (VmRequest::Restart, false, true) => {
+            (Plain, "the VM boots", "boot")
+        }
+        (VmRequest::Start, _, false) | (VmRequest::Restart, false, false) => {
+            (Plain, "a new VMI waits for a node", "wait for a node")
+        }
+        (VmRequest::Restart, true, true) => (
+            Caution,
+            "the VM shuts down and boots again",
+            "shut down and boot again",
+        ),
+        (VmRequest::Restart, true, false) => (
+            Caution,
+            "the VM shuts down, and a new VMI waits for a node",
+            "shut down and wait for a node",
+        ),
+        (VmRequest::Stop, true, _) => (Caution, "the VM is shut down", "are shut down"),
+        (VmRequest::Stop, false, _) => (
+            Plain,
+            "no guest runs now, and none boots until the VM is started",
+            "have no running guest, and stay down until they are started",
+        ),
+        (VmRequest::Pause, ..) => (
+            Caution,
+            "the VM is paused and does not respond until it is unpaused",
+            "are paused and do not respond until they are unpaused",
+        ),
+        (VmRequest::Unpause, ..) => (Plain, "the VM continues where it was paused", "resume"),
+        (VmRequest::Migrate, ..) => (
+            Plain,
+            "the VM live-migrates to another node; it may pause briefly",
+            "live-migrate to another node; they may pause briefly",
+        ),
+    };
+    ImpactLine::new(weight, text).with_plural(plural)
+}
+
+/// Adds the change of the run strategy that comes with a start or a stop.
+fn of_run_strategy(plan: &mut OperationPlan, vm: &Vm, request: VmRequest) {
+    let (Some(before), Some(after)) = (RunStrategy::of(vm), strategy_after(vm, request)) else {
+        return;
+    };
+    let change = format!("spec.runStrategy changes from {before} to {after}");
+    match before {
+        RunStrategy::Always => plan.add_detail( change),
+        RunStrategy::Halted => plan.add_detail(
+            format!("{change}: it reboots whenever it ends"),
+        ),
+        _ => plan.add_impact(
+            ImpactLevel::Caution,
+            format!("{change}. {before} is lost: a start sets Always, which reboots the guest whenever it ends"),
+        ),
+    }
+    if stops_by_halting(vm) && has_pending_start(vm) {
+        let text = "its pending start is withdrawn first, or KubeVirt would set Always";
+        plan.add_detail(text);
+    }
+}

@@ -1,0 +1,9 @@
+//! Opens the user's files for the selected context: the journal, approvals, runbooks, kept volumes and
+//! the history of incidents.
+
+pub(crate) mod approvals;
+pub(crate) mod incident_log;
+pub(crate) mod journal;
+pub(crate) mod journal_format;
+pub(crate) mod keeping;
+pub(crate) mod runbooks;
