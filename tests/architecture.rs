@@ -15,37 +15,56 @@ use std::{
 
 use regex::Regex;
 
-/// Each layer and the layers that it may import, in addition to [`HELPERS`].
+/// Each layer and the layers that it may import, in addition to [`HELPERS`]. A layer names only earlier ones.
 #[rustfmt::skip]
-const LAYERS: &[(&str, &[&str])] = &[
-    ("domain",     &[]),
-    ("text",       &["domain"]),
-    ("yaml",       &["domain", "text"]),
-    ("mask",       &["domain", "text", "yaml"]),
-    ("text_file",  &[]),
-    ("par_map",    &[]),
-    ("config",     &["domain", "text_file"]),
-    ("inventory",  &["domain"]),
-    ("insight",    &["domain", "inventory", "par_map"]),
-    ("sources",    &["domain", "inventory", "par_map", "text_file"]),
-    ("journal",    &["domain", "inventory", "text_file"]),
-    ("gitops",     &["domain", "par_map"]),
-    ("redbutton",  &["domain", "inventory", "insight", "journal", "gitops", "sources", "text_file"]),
-    ("tui",        &["domain", "inventory", "insight", "journal", "gitops", "redbutton", "text_file"]),
-    ("lab",        &[]),
-    ("runtime",    &["domain", "inventory", "insight", "journal", "gitops", "sources", "redbutton", "config", "lab", "text_file"]),
-    ("push_check", &["domain", "inventory", "insight", "journal", "gitops", "sources", "redbutton", "config", "runtime", "text_file"]),
-    ("fix",        &["domain", "inventory", "insight", "journal", "gitops", "sources", "redbutton", "config", "runtime", "push_check"]),
-    ("workflows",  &["domain", "inventory", "insight", "journal", "gitops", "sources", "redbutton", "config", "runtime", "push_check", "fix", "text_file"]),
-    ("console",    &["domain", "inventory", "insight", "journal", "gitops", "sources", "redbutton", "config", "lab", "tui", "runtime", "push_check", "fix", "workflows", "text_file"]),
-    ("cli",        &["domain", "inventory", "insight", "journal", "gitops", "sources", "redbutton", "config", "lab", "tui", "runtime", "push_check", "fix", "workflows", "console", "text_file"]),
-    ("cluster",    &["domain", "insight", "sources", "config", "runtime", "workflows"]),
-    ("lib",        &[]),
-    ("main",       &["cli"]),
+const LAYERS: &[(&str, &str)] = &[
+    ("domain",        ""),
+    ("text",          "domain"),
+    ("yaml",          "domain text"),
+    ("mask",          "domain text yaml"),
+    ("text_file",     ""),
+    ("file_error",    ""),
+    ("par_map",       ""),
+    ("config",        "domain text_file"),
+    ("inventory",     "domain"),
+    ("sources",       "domain inventory par_map text_file"),
+    ("insight",       "domain inventory par_map"),
+    ("journal",       "domain inventory text_file"),
+    ("gitops",        "domain par_map"),
+    ("gate",          "domain inventory sources insight journal gitops text_file"),
+    ("lab",           ""),
+    ("output",        "domain inventory insight"),
+    ("context",       "domain config inventory sources gate output file_error"),
+    ("stores",        "domain config inventory sources insight journal gate output context file_error text_file"),
+    ("snapshot",      "domain config inventory sources insight gitops output context stores text_file"),
+    ("check",         "domain inventory sources insight gitops gate output context stores snapshot file_error text_file"),
+    ("fix",           "domain config inventory sources insight gitops gate context snapshot check"),
+    ("new",           "domain config inventory insight gitops gate context file_error text_file"),
+    ("investigation", "domain inventory sources insight gitops context stores snapshot fix"),
+    ("changes",       "domain inventory sources insight gitops gate output context stores snapshot check fix"),
+    ("assistant",     "domain config inventory sources insight journal gitops gate context stores snapshot fix investigation file_error"),
+    ("tui",           "domain inventory insight journal gitops gate assistant text_file"),
+    ("console",       "domain config inventory sources insight journal gitops gate output context stores snapshot check fix investigation changes assistant tui file_error text_file"),
+    ("cli",           "domain config inventory sources insight journal gitops gate lab output context stores snapshot check fix new investigation changes assistant tui console file_error text_file"),
+    ("cluster",       "domain config sources insight context snapshot investigation"),
+    ("internal",      "domain config inventory sources insight journal gate lab context snapshot changes tui cli"),
+    ("lib",           ""),
+    ("main",          "internal"),
 ];
 
 /// Layers that every layer may import, except the helpers themselves.
 const HELPERS: [&str; 3] = ["mask", "text", "yaml"];
+
+/// The modules that only compute, although the rest of their layer does I/O.
+const PURE_MODULES: [&str; 7] = [
+    "assistant/draft",
+    "assistant/evidence",
+    "assistant/suggestion",
+    "check/rules",
+    "fix/edits",
+    "new/advise",
+    "new/scaffold",
+];
 
 /// Names that only one type may have.
 const UNIQUE_TYPE_NAMES: [&str; 3] = ["Change", "Evidence", "Progress"];
@@ -98,6 +117,10 @@ impl SourceFile {
 
     fn layer(&self) -> &str {
         &self.module[0]
+    }
+
+    fn is_in(&self, modules: &[&str]) -> bool {
+        is_in(&self.module, modules)
     }
 
     /// Returns the absolute paths of everything that the code names through `crate::` or `super::`.
@@ -239,9 +262,10 @@ impl<'f> Resolver<'f> {
             .iter()
             .filter(|binding| sees_private || !binding.is_private);
         // A name shadows the globs.
-        let (name, rest) = match visible.clone().any(|binding| binding.name == *name) {
-            true => (name.as_str(), members),
-            false => ("*", inside),
+        let (name, rest) = if visible.clone().any(|binding| binding.name == *name) {
+            (name.as_str(), members)
+        } else {
+            ("*", inside)
         };
         visible
             .filter(|binding| binding.name == name)
@@ -325,16 +349,23 @@ fn folders(folder: &Path) -> Vec<PathBuf> {
     below.chain([folder.to_owned()]).collect()
 }
 
-/// Returns the files of all layers except the `exempt` ones.
-fn files_outside(exempt: &[&str]) -> impl Iterator<Item = &'static SourceFile> {
-    SOURCES
-        .iter()
-        .filter(|file| !exempt.contains(&file.layer()))
+/// Whether a module path is in one of `modules`, such as `gate` or `fix/edits`.
+fn is_in(path: &[String], modules: &[&str]) -> bool {
+    let path = PathBuf::from_iter(path);
+    modules.iter().any(|module| path.starts_with(module))
 }
 
-/// Returns a line for each of `words` that is used outside the `exempt` layers.
-fn uses_outside(exempt: &[&str], words: &[&str]) -> Vec<String> {
-    let uses = files_outside(exempt).flat_map(|file| {
+fn files_in(modules: &[&str]) -> impl Iterator<Item = &'static SourceFile> {
+    SOURCES.iter().filter(|file| file.is_in(modules))
+}
+
+fn files_outside(exempt: &[&str]) -> impl Iterator<Item = &'static SourceFile> {
+    SOURCES.iter().filter(|file| !file.is_in(exempt))
+}
+
+/// Returns a line for each of `words` that one of `files` uses.
+fn uses<'f>(files: impl Iterator<Item = &'f SourceFile>, words: &[&str]) -> Vec<String> {
+    let uses = files.flat_map(|file| {
         let used = words.iter().filter(|word| file.code.contains(**word));
         used.map(|word| format!("{} uses {word}", file.path))
     });
@@ -356,7 +387,9 @@ fn may_import(layer: &str, imported: &str) -> bool {
     let mut rules = LAYERS.iter();
     layer == imported
         || HELPERS.contains(&imported) && !HELPERS.contains(&layer)
-        || rules.any(|(name, allowed)| *name == layer && allowed.contains(&imported))
+        || rules.any(|(name, allowed)| {
+            *name == layer && allowed.split(' ').any(|name| name == imported)
+        })
 }
 
 #[test]
@@ -375,6 +408,29 @@ fn layers_import_only_what_their_rule_allows() {
             };
             if is_layer(imported) && !may_import(file.layer(), imported) {
                 violations.push(format!("{} imports {imported}", file.path));
+            }
+        }
+    }
+    assert_none(violations);
+}
+
+#[test]
+fn a_layer_names_only_earlier_layers() {
+    for (index, (layer, allowed)) in LAYERS.iter().enumerate() {
+        for imported in allowed.split_whitespace() {
+            let is_earlier = LAYERS[..index].iter().any(|(name, _)| *name == imported);
+            assert!(is_earlier, "`{layer}` names `{imported}`");
+        }
+    }
+}
+
+#[test]
+fn the_tui_imports_only_the_pure_modules_of_the_assistant() {
+    let mut violations = Vec::new();
+    for file in files_in(&["tui"]) {
+        for path in file.imports() {
+            if is_in(&path, &["assistant"]) && !is_in(&path, &PURE_MODULES) {
+                violations.push(format!("{} imports {}", file.path, path.join("::")));
             }
         }
     }
@@ -471,20 +527,26 @@ fn no_subcommand_imports_another() {
 #[test]
 fn pure_layers_read_no_clock_and_do_no_io() {
     let impure = [
+        "assistant",
+        "changes",
+        "check",
         "cli",
         "config",
         "console",
+        "context",
         "fix",
+        "gate",
         "gitops",
+        "investigation",
         "journal",
         "lab",
-        "push_check",
-        "redbutton",
-        "runtime",
+        "new",
+        "output",
+        "snapshot",
         "sources",
+        "stores",
         "text_file",
         "tui",
-        "workflows",
     ];
     let words = [
         "Timestamp::now",
@@ -499,7 +561,8 @@ fn pure_layers_read_no_clock_and_do_no_io() {
         "tokio::",
         "reqwest",
     ];
-    assert_none(uses_outside(&impure, &words));
+    assert_none(uses(files_outside(&impure), &words));
+    assert_none(uses(files_in(&PURE_MODULES), &words));
 }
 
 #[test]
@@ -512,18 +575,17 @@ fn only_clients_and_the_lab_use_the_network() {
         "UdpSocket",
         "tokio::net",
     ];
-    assert_none(uses_outside(&["lab", "redbutton", "sources"], &words));
+    let clients = ["assistant/client", "gate", "lab", "sources"];
+    assert_none(uses(files_outside(&clients), &words));
 }
 
 #[test]
 fn the_tui_names_no_client_and_no_address_type() {
-    let others = LAYERS.iter().map(|(layer, _)| *layer);
-    let others: Vec<&str> = others.filter(|layer| *layer != "tui").collect();
-    assert_none(uses_outside(&others, &["kube::", "hyper", "std::net"]));
+    assert_none(uses(files_in(&["tui"]), &["kube::", "hyper", "std::net"]));
 }
 
 #[test]
-fn only_redbutton_writes_to_a_server() {
+fn only_the_gate_writes_to_a_server() {
     let write = Regex::new(
         r"Method::(POST|PUT|PATCH|DELETE)|\.(post|patch|delete)\(|\.put\(\s*(&?format!|&?url|&?path)",
     )
@@ -535,7 +597,7 @@ fn only_redbutton_writes_to_a_server() {
     .unwrap();
     let mut violations = Vec::new();
     // the lab is a server: it handles these methods
-    for file in files_outside(&["redbutton", "lab"]) {
+    for file in files_outside(&["gate", "lab"]) {
         for found in write.find_iter(&file.code) {
             let nearby = found.start().saturating_sub(400)..found.end() + 200;
             let mut exceptions = harmless.find_iter(&file.code);
@@ -550,39 +612,45 @@ fn only_redbutton_writes_to_a_server() {
 #[test]
 fn the_gate_checks_the_glass_and_journals_an_intent_in_one_place() {
     let users = |word: &str, layers: &[&str]| -> Vec<&str> {
-        let files = SOURCES.iter().filter(|file| layers.contains(&file.layer()));
-        let files = files.filter(|file| file.code.contains(word));
+        let files = files_in(layers).filter(|file| file.code.contains(word));
         let paths: BTreeSet<&str> = files.map(|file| file.path.as_str()).collect();
         paths.into_iter().collect()
     };
     let writers = [
-        "redbutton",
-        "runtime",
-        "push_check",
-        "fix",
-        "workflows",
-        "console",
+        "assistant",
+        "changes",
+        "check",
         "cli",
+        "console",
+        "context",
+        "fix",
+        "gate",
+        "investigation",
+        "new",
+        "output",
+        "snapshot",
+        "stores",
     ];
     assert_eq!(
         users(".open_for(", &writers),
-        ["redbutton/gate/confirm.rs", "redbutton/gate/glass.rs"]
+        [
+            "gate/authorization/confirm.rs",
+            "gate/authorization/glass.rs"
+        ]
     );
     assert_eq!(users(".smash(", &writers), [""; 0]);
     assert_eq!(
         users("new(EntryKind::Intent", &writers),
-        ["redbutton/gate/confirm.rs"]
+        ["gate/authorization/confirm.rs"]
     );
 }
 
 #[test]
 fn a_change_waits_in_one_loop() {
-    let folders = ["redbutton/exec/", "redbutton/operation/"];
-    let files = SOURCES.iter();
-    let files = files.filter(|file| folders.iter().any(|folder| file.path.starts_with(folder)));
+    let files = files_in(&["gate/exec", "gate/operation"]);
     let sleepers = files.filter(|file| file.code.contains("sleep("));
     let paths: Vec<&str> = sleepers.map(|file| file.path.as_str()).collect();
-    assert_eq!(paths, ["redbutton/exec/wait.rs"]);
+    assert_eq!(paths, ["gate/exec/wait.rs"]);
 }
 
 #[test]
@@ -591,9 +659,7 @@ fn diagnosis_reads_no_field_that_cannot_record_the_read() {
         r"\.(unwell_pods|asked_by_node|(volume|node|pod)_usage|measured_nodes|probes|proxmox)\s*\.",
     )
     .unwrap();
-    let folders = ["insight/diagnosis/", "insight/graph/"];
-    let files = SOURCES.iter();
-    let files = files.filter(|file| folders.iter().any(|folder| file.path.starts_with(folder)));
+    let files = files_in(&["insight/diagnosis", "insight/graph"]);
     assert_none(files.filter_map(|file| {
         let name = field.find(&file.code)?.as_str();
         Some(format!(

@@ -1,5 +1,7 @@
 //! Asks the configured language model about one fault, for `diagnose --ask` and the console. The
 //! model gets masked text and returns text: nothing in its answer is run or written.
+//!
+//! `evidence`, `suggestion` and `draft` only compute, so the console's screens can use their types.
 
 mod check;
 pub(crate) mod client;

@@ -16,7 +16,6 @@ use crate::{
 
 /// The reason why a confirmed change must not be sent.
 #[derive(Debug, thiserror::Error)]
-#[doc(hidden)]
 #[expect(private_interfaces, reason = "tests only print it")]
 pub enum ReplanError {
     #[error(transparent)]

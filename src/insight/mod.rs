@@ -1,7 +1,7 @@
 //! Pure functions of the inventory: no I/O, no clock, no globals; time is an argument.
 //!
 //! `symptoms` lists the objects that look wrong, and `diagnosis` finds the cause for one object.
-//! `incidents` groups equal causes and follows them over time, and `fix` turns a cause into edits.
+//! `incidents` groups equal causes and follows them over time.
 //! The relations between objects come from `graph`, and what counts as failing from `health`.
 //!
 //! # Where a new rule belongs
@@ -14,8 +14,8 @@
 //! | Finds a deeper cause behind a finding | `diagnosis/rules/follow` |
 //! | Makes an object that looks healthy an incident | `symptoms` |
 //! | Reports a risk, although nothing fails yet | `policy/rules` |
-//! | Predicts that the server refuses a pod or a manifest | `admission`, `push` |
-//! | Chooses the value that repairs a cause | `fix/causes` |
+//! | Predicts that the server refuses a pod or a manifest | `admission`, `src/check/rules` |
+//! | Chooses the value that repairs a cause | `src/fix/edits/causes` |
 //!
 //! `ARCHITECTURE.md` has the steps for adding a rule, a fix or a policy rule.
 //!

@@ -72,7 +72,6 @@ pub struct Options {
 ///
 /// Its times are those of the moment when it was built: the objects of a later clone are older.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Scenario {
     world: World,
     options: Options,

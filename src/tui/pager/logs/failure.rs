@@ -1,7 +1,6 @@
 //! The reason why a log is missing or incomplete.
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[doc(hidden)]
 pub struct LogFailure {
     pub reason: String,
     /// Whether the user lacks the permission to read the log.

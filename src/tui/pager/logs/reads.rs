@@ -18,7 +18,6 @@ use crate::{
 };
 
 /// A read of a container's log, with timestamps.
-#[doc(hidden)]
 pub struct LogRequest {
     pub id: u64,
     pub key: LogKey,
