@@ -79,7 +79,7 @@ pub mod insight {
 
     pub mod policy {
         pub use crate::insight::policy::{
-            Catalogue, Extras, Finding, Judgement, Question, Suppression, judge,
+            Catalogue, Evaluation, Extras, Finding, Question, Suppression, judge,
         };
     }
 

@@ -86,20 +86,20 @@ fn step(text: &str, line: &str, registry: Option<&Registry>) -> Option<Suggested
 
 /// If the user's list cannot be read, no command counts as harmless, because a `?` line may cover it.
 fn command(line: String, registry: Option<&Registry>) -> Command {
-    let judgement = judge_line(&line, registry.unwrap_or(&Registry::default()));
-    let risk = match judgement.verdict {
+    let classification = judge_line(&line, registry.unwrap_or(&Registry::default()));
+    let risk = match classification.verdict {
         Verdict::Destructive => Risk::Destructive,
-        _ if registry.is_some() && runs_freely(&judgement) => Risk::ReadOnly,
+        _ if registry.is_some() && runs_freely(&classification) => Risk::ReadOnly,
         _ => Risk::Change,
     };
-    let reason = match (risk, judgement.verdict) {
+    let reason = match (risk, classification.verdict) {
         (Risk::Change, Verdict::Allowed) if registry.is_none() => {
             "the list of approved commands cannot be read".into()
         }
-        (Risk::Change, Verdict::Allowed) if judgement.is_interpreted() => {
+        (Risk::Change, Verdict::Allowed) if classification.is_interpreted() => {
             "a shell expands it".into()
         }
-        _ => judgement.why,
+        _ => classification.why,
     };
     Command { line, risk, reason }
 }

@@ -39,8 +39,8 @@ pub(crate) fn save(
     let folder = in_demo.unwrap_or_else(|| ctx.paths.runbooks());
     let file_of = |id: &str| folder.join(format!("{id}.toml"));
     let before = runbooks::load(&folder)?;
-    let case = investigation::input(ctx, snapshot, &before);
-    let draft = draft::draft(&case, lesson, |id| file_of(id).symlink_metadata().is_ok())?;
+    let input = investigation::input(ctx, snapshot, &before);
+    let draft = draft::draft(&input, lesson, |id| file_of(id).symlink_metadata().is_ok())?;
     let file = file_of(&draft.id);
     fs::create_dir_all(&folder).map_err(|err| FileError::new(&folder, err))?;
     create(&file, &draft.text).map_err(|err| FileError::new(&file, err))?;

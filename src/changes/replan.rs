@@ -70,7 +70,8 @@ pub async fn plan_again(
             plan.plan_again(&cluster).await;
         }
         Work::Command(command) if shown.is_push() => {
-            if let Some(syncs) = assess_push(ctx, reader, inventory, &command.judgement, now).await
+            if let Some(syncs) =
+                assess_push(ctx, reader, inventory, &command.classification, now).await
             {
                 command.assessment = syncs;
             }

@@ -210,14 +210,14 @@ impl Checker {
     ) -> Option<bool> {
         let object = self.inventory.workload_of(object);
         let BeforeAfter { before, after } = self.versions(syncs).await.map(|inventory| {
-            let case = DiagnosisInput {
+            let input = DiagnosisInput {
                 inventory: &inventory,
                 logs: &LogBook::new(),
                 runbooks: &Runbooks::default(),
                 profile: &self.ctx.profile,
                 now: self.ctx.now(),
             };
-            preview::foresee(&case, &[object.key.namespace.clone()].into())
+            preview::foresee(&input, &[object.key.namespace.clone()].into())
                 .iter()
                 .filter(|found| found.is_cause(runbook, &object))
                 .count()

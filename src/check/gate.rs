@@ -11,7 +11,7 @@ use crate::{
     context::Ctx,
     domain::Time,
     gate::{
-        command::{Assessment, Judgement, TypedCommand},
+        command::{Assessment, Classification, TypedCommand},
         git::{CheckedPush, ClusterState},
     },
     gitops::{
@@ -85,16 +85,16 @@ pub(crate) async fn assess_command(
     ctx: &Ctx,
     reader: Option<KubeReader>,
     inventory: &Inventory,
-    judgement: &Judgement,
+    classification: &Classification,
     now: Time,
 ) -> Assessment {
-    if TypedCommand::is_push(judgement)
+    if TypedCommand::is_push(classification)
         && !inventory.apps.is_empty()
-        && let Some(planned) = assess_push(ctx, reader, inventory, judgement, now).await
+        && let Some(planned) = assess_push(ctx, reader, inventory, classification, now).await
     {
         return planned;
     }
-    Assessment::of(judgement, inventory, &ctx.profile, now)
+    Assessment::of(classification, inventory, &ctx.profile, now)
 }
 
 /// Checks a typed push, and plans the syncs that it causes. Returns `None` if they cannot be found out.
@@ -102,7 +102,7 @@ pub(crate) async fn assess_push(
     ctx: &Ctx,
     reader: Option<KubeReader>,
     inventory: &Inventory,
-    judgement: &Judgement,
+    classification: &Classification,
     now: Time,
 ) -> Option<Assessment> {
     let checker = Checker::new(
@@ -112,7 +112,7 @@ pub(crate) async fn assess_push(
         Some(inventory.clone()),
     );
     Some(
-        Assessment::of_push(judgement, &checker.into_cluster(now))
+        Assessment::of_push(classification, &checker.into_cluster(now))
             .await?
             .with_rules(&ctx.rules().ok()?),
     )

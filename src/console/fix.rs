@@ -17,7 +17,7 @@ use crate::{
     fix::{FixError, FixSubject, Fixer, can_store_checkout, store_checkout},
     gate::{
         GitWay,
-        command::Judgement,
+        command::Classification,
         git::{self, GitChangeError, PreparedFix},
     },
     insight::diagnosis::{Conclusion, DiagnosisInput},
@@ -69,11 +69,11 @@ impl FixWorker {
         self,
         id: u64,
         inventory: Box<Inventory>,
-        judgement: Box<Judgement>,
+        classification: Box<Classification>,
     ) {
         let reader = self.reader.clone();
         let now = self.ctx.now();
-        let found = assess_push(&self.ctx, reader, &inventory, &judgement, now).await;
+        let found = assess_push(&self.ctx, reader, &inventory, &classification, now).await;
         self.reply(Event::PushPlanned(id, found)).await;
     }
 
@@ -90,14 +90,14 @@ impl FixWorker {
         now: Time,
     ) -> Option<FixSubject> {
         let runbooks = self.runbooks.clone().await;
-        let case = DiagnosisInput {
+        let input = DiagnosisInput {
             inventory,
             logs: &LogBook::new(),
             runbooks: &runbooks,
             profile: &self.ctx.profile,
             now,
         };
-        let full = self.scanner.lock().await.describe(&case, &brief.subject)?;
+        let full = self.scanner.lock().await.describe(&input, &brief.subject)?;
         let chosen = brief.causes.get(index)?;
         let index = full
             .causes

@@ -291,7 +291,7 @@ password = { env = 'PATH' }
         let runbooks = async { Arc::default() }.boxed().shared();
         tokio::spawn(Worker::new(ctx, ui, session, runbooks).work(jobs));
         let command = TypedCommand {
-            judgement: judge_line("oc get pods", &Registry::default()),
+            classification: judge_line("oc get pods", &Registry::default()),
             assessment: Assessment::unknown(),
         };
         let glass = Glass::default();

@@ -279,9 +279,9 @@ impl Worker {
             Job::GitWays(id, inventory, ways) => {
                 self.session.read(self.fixes().locate(id, inventory, ways))
             }
-            Job::PlanPush(id, inventory, judgement) => {
+            Job::PlanPush(id, inventory, classification) => {
                 self.session
-                    .read(self.fixes().plan_push(id, inventory, judgement));
+                    .read(self.fixes().plan_push(id, inventory, classification));
             }
             Job::Evidence(inventory, object, now) => {
                 let snapshot = self.session.snapshot(&self.ctx, *inventory, now);

@@ -69,7 +69,7 @@ impl Inventory {
 
     /// Returns the VMI that a pod runs.
     #[must_use]
-    pub fn machine_of<'a>(&'a self, pod: &'a Pod) -> Option<&'a Arc<Vmi>> {
+    pub fn vmi_of<'a>(&'a self, pod: &'a Pod) -> Option<&'a Arc<Vmi>> {
         let namespace = pod.meta.namespace();
         match pod.meta.labels.get("vm.kubevirt.io/name") {
             Some(name) => self.vmis.find(namespace, name),

@@ -388,7 +388,7 @@ pub(crate) fn loss(
     let mut grid = Grid::new(&["", "POD", "WHY"]);
     for stranded in &loss.stranded {
         grid.row([
-            if stranded.machine { "VM" } else { "" }.into(),
+            if stranded.is_vm { "VM" } else { "" }.into(),
             stranded.pod.to_string(),
             stranded.why.to_string(),
         ]);

@@ -7,7 +7,7 @@ use crate::{
     config::Config,
     context::Ctx,
     domain::Time,
-    insight::policy::{Extras, Judgement, Question, Suppression, judge},
+    insight::policy::{Evaluation, Extras, Question, Suppression, judge},
     inventory::Inventory,
 };
 
@@ -28,7 +28,7 @@ pub(crate) fn judge_with(
     extras: &Extras,
     namespace: Option<&str>,
     now: Time,
-) -> Judgement {
+) -> Evaluation {
     judge(&Question {
         inventory,
         extras,

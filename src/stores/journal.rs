@@ -100,7 +100,7 @@ pub(crate) fn actions(ctx: &Ctx, context: &str) -> Vec<TimedChange> {
             };
             out.push(TimedChange {
                 at,
-                kind: ChangeKind::Deed,
+                kind: ChangeKind::Action,
                 object: ObjectRef::new(
                     &subject.kind,
                     subject.namespace.as_deref().unwrap_or_default(),

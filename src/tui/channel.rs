@@ -25,7 +25,7 @@ use crate::{
     gate::{
         Authorized, DryRun, GitLookup, GitWay, Glass, OperationPlan, Outcome, PlanInputs, Settled,
         Work,
-        command::{Assessment, ClearedCommand, Judgement},
+        command::{Assessment, Classification, ClearedCommand},
         requests::Arrival,
     },
     insight::{
@@ -150,7 +150,7 @@ pub enum Job {
     /// Look up the files for the "In Git" lines of the dialog with this ID.
     GitWays(u64, Box<Inventory>, Vec<GitWay>),
     /// Plan the typed push of the dialog with this ID.
-    PlanPush(u64, Box<Inventory>, Box<Judgement>),
+    PlanPush(u64, Box<Inventory>, Box<Classification>),
     /// Collect the evidence for an object, at this time.
     Evidence(Box<Inventory>, ObjectRef, Time),
     /// Build the capacity report, at this time.
@@ -270,7 +270,7 @@ pub enum Event {
     /// The end of the log with this ID, with a reason if it did not end normally.
     LogEnd(u64, Option<LogFailure>),
     /// The result of the policy checks, and the namespace if they were limited to one.
-    PolicyChecked(Box<policy::Judgement>, Option<String>),
+    PolicyChecked(Box<policy::Evaluation>, Option<String>),
     /// The server's response to the dry run of a plan.
     DryRunEnded(u64, Box<OperationPlan>, DryRun),
     /// Progress of the confirmed plan with this ID.

@@ -96,8 +96,8 @@ pub(super) fn on_event(app: &mut App, event: Event) {
             fix::update::observe(app);
             assistant::update::observe(app);
         }
-        Event::PolicyChecked(judgement, namespace) => {
-            policy::on_checked(app, *judgement, namespace.as_deref())
+        Event::PolicyChecked(evaluation, namespace) => {
+            policy::on_checked(app, *evaluation, namespace.as_deref())
         }
         Event::DryRunEnded(id, plan, dry_run) => modal::preflighted(app, id, *plan, dry_run),
         Event::Progress(id, message) => app.tray.progress(id, message),

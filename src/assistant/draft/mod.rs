@@ -115,10 +115,10 @@ struct Candidate {
     object: ObjectRef,
 }
 
-/// Drafts a runbook and tests it on `case`, which holds the fault. Its id is that of no runbook of
-/// `case`, and not one for which `is_taken` holds.
+/// Drafts a runbook and tests it on `input`, which holds the fault. Its id is that of no runbook of
+/// `input`, and not one for which `is_taken` holds.
 pub(crate) fn draft(
-    case: &DiagnosisInput<'_>,
+    input: &DiagnosisInput<'_>,
     lesson: &Lesson,
     is_taken: impl Fn(&str) -> bool,
 ) -> Result<Draft, DraftError> {
@@ -126,18 +126,18 @@ pub(crate) fn draft(
         return Err(DraftError::NoQuote);
     }
     let id = free_id(&lesson.title, |id| {
-        case.runbooks.get(id).is_some() || is_taken(id)
+        input.runbooks.get(id).is_some() || is_taken(id)
     });
-    let candidates = strongest(candidates(case, lesson, &id)?);
+    let candidates = strongest(candidates(input, lesson, &id)?);
     let blamed = &candidates.first().ok_or(DraftError::NoMessage)?.object;
     let object = lesson.object.as_ref();
-    let object = object.and_then(|object| object_template(case.inventory, object, blamed));
+    let object = object.and_then(|object| object_template(input.inventory, object, blamed));
     let matches: Vec<Match> = candidates.into_iter().map(|found| found.pattern).collect();
-    let text = file::render(&id, lesson, object.as_deref(), &matches, case.now)?;
+    let text = file::render(&id, lesson, object.as_deref(), &matches, input.now)?;
 
-    let mut all: Vec<Runbook> = case.runbooks.iter().cloned().collect();
+    let mut all: Vec<Runbook> = input.runbooks.iter().cloned().collect();
     all.extend(parse_runbooks(&id, &text)?);
-    let causes = causes_with(case, &lesson.subject, all);
+    let causes = causes_with(input, &lesson.subject, all);
     let rank = causes.iter().position(|cause| *cause.id == *id);
     let above = &causes[..rank.ok_or(DraftError::NotFound)?];
     Ok(Draft {
@@ -147,22 +147,22 @@ pub(crate) fn draft(
     })
 }
 
-fn causes_with(case: &DiagnosisInput<'_>, subject: &ObjectRef, all: Vec<Runbook>) -> Vec<Cause> {
+fn causes_with(input: &DiagnosisInput<'_>, subject: &ObjectRef, all: Vec<Runbook>) -> Vec<Cause> {
     let input = DiagnosisInput {
         runbooks: &Runbooks::new(all),
-        ..*case
+        ..*input
     };
     diagnose(&input, subject).map_or_else(Vec::new, |diagnosis| diagnosis.causes)
 }
 
 /// Returns a pattern for each quoted line that the rules see.
 fn candidates(
-    case: &DiagnosisInput<'_>,
+    input: &DiagnosisInput<'_>,
     lesson: &Lesson,
     id: &str,
 ) -> Result<Vec<Candidate>, DraftError> {
     let subject = &lesson.subject;
-    let workload = case.inventory.workload_of(subject);
+    let workload = input.inventory.workload_of(subject);
     let names = [
         &subject.key.namespace,
         &subject.key.name,
@@ -175,7 +175,7 @@ fn candidates(
     let mut found: Vec<Candidate> = Vec::new();
     for expressions in lines.filter(|all| !all.is_empty()).take(MAX_LINES) {
         for text in expressions {
-            let Some(candidate) = try_expression(case, lesson, id, text)? else {
+            let Some(candidate) = try_expression(input, lesson, id, text)? else {
                 continue;
             };
             if found.iter().all(|known| known.pattern != candidate.pattern) {
@@ -189,7 +189,7 @@ fn candidates(
 
 /// Matches an expression on all topics, and narrows it to the kind of place where it was found.
 fn try_expression(
-    case: &DiagnosisInput<'_>,
+    input: &DiagnosisInput<'_>,
     lesson: &Lesson,
     id: &str,
     text: String,
@@ -199,8 +199,8 @@ fn try_expression(
         text,
         confirm: BTreeMap::new(),
     }];
-    let probe = file::render(id, lesson, None, &anywhere, case.now)?;
-    let causes = causes_with(case, &lesson.subject, parse_runbooks(id, &probe)?);
+    let probe = file::render(id, lesson, None, &anywhere, input.now)?;
+    let causes = causes_with(input, &lesson.subject, parse_runbooks(id, &probe)?);
     let Some(cause) = causes.into_iter().find(|cause| *cause.id == *id) else {
         return Ok(None);
     };
@@ -214,7 +214,7 @@ fn try_expression(
         Origin::Object | Origin::Probe => (STATUS_TOPICS, Strength::Report),
     };
     let [Match { text, .. }] = anywhere;
-    let confirm = BTreeMap::from([scope(case.inventory, evidence)]);
+    let confirm = BTreeMap::from([scope(input.inventory, evidence)]);
     Ok(Some(Candidate {
         pattern: Match { on, text, confirm },
         strength,

@@ -136,19 +136,19 @@ async fn findings(
         repo,
         snapshot.now,
     );
-    let mut judgement = snapshot
+    let mut evaluation = snapshot
         .wait_line()
         .during("the policy checks", evaluating)
         .await;
-    judgement
+    evaluation
         .findings
         .retain(|finding| [object, &workload].contains(&&finding.object.object()));
-    let gaps = if judgement.not_judged.is_empty() {
+    let gaps = if evaluation.not_judged.is_empty() {
         ""
     } else {
         "; some rules were not checked, and `redbutton policy` says why"
     };
     let unread = inventory.read_record().summary();
     let unread = unread.map(|summary| format!(" in what was read ({summary})"));
-    (judgement.findings, unread.unwrap_or_default() + gaps)
+    (evaluation.findings, unread.unwrap_or_default() + gaps)
 }

@@ -5,7 +5,7 @@ use std::fmt::Write;
 use crate::{
     cli::output::markdown,
     domain::CompactSort,
-    insight::policy::{Finding, Judgement, Severity},
+    insight::policy::{Evaluation, Finding, Severity},
     snapshot::manifests::{Located, Source},
     text::clean,
 };
@@ -19,12 +19,12 @@ const fn symbol(severity: Severity) -> char {
 }
 
 /// Formats the number of findings per severity, such as `2 critical, 5 high`.
-fn counts(judgement: &Judgement) -> String {
+fn counts(evaluation: &Evaluation) -> String {
     let mut parts: Vec<String> = Severity::ALL
         .into_iter()
         .map(|severity| {
             (
-                judgement
+                evaluation
                     .open()
                     .filter(|finding| finding.severity == severity)
                     .count(),
@@ -34,14 +34,14 @@ fn counts(judgement: &Judgement) -> String {
         .filter(|(count, _)| *count > 0)
         .map(|(count, severity)| format!("{count} {}", severity.as_str()))
         .collect();
-    let accepted = judgement.findings.len() - judgement.open().count();
+    let accepted = evaluation.findings.len() - evaluation.open().count();
     if accepted > 0 {
         parts.push(format!("{accepted} accepted"));
     }
     if parts.is_empty() {
         parts.push("no findings".into());
     }
-    if !judgement.not_judged.is_empty() {
+    if !evaluation.not_judged.is_empty() {
         parts.push("not everything could be checked".into());
     }
     parts.join(", ")
@@ -56,7 +56,7 @@ fn groups(located: &Located) -> Vec<Vec<Row<'_>>> {
         (&finding.id, finding.severity, &finding.fix.summary)
     }
     let mut groups: Vec<Vec<Row<'_>>> = Vec::new();
-    let findings = located.judgement.findings.iter().enumerate();
+    let findings = located.evaluation.findings.iter().enumerate();
     for (nth, finding) in findings.filter(|(_, finding)| finding.suppressed.is_none()) {
         let row = (finding, located.sources.get(nth).and_then(Option::as_ref));
         match groups.last_mut() {
@@ -79,8 +79,8 @@ fn quote(finding: &Finding) -> String {
 }
 
 /// Returns the scores, worst first.
-fn scores(judgement: &Judgement) -> Vec<(&str, u8)> {
-    let mut scores: Vec<(&str, u8)> = judgement
+fn scores(evaluation: &Evaluation) -> Vec<(&str, u8)> {
+    let mut scores: Vec<(&str, u8)> = evaluation
         .score
         .iter()
         .map(|(name, score)| (&**name, *score))
@@ -90,8 +90,8 @@ fn scores(judgement: &Judgement) -> Vec<(&str, u8)> {
 }
 
 pub(crate) fn text(located: &Located) -> String {
-    let judgement = &located.judgement;
-    let mut out = format!("{}\n", counts(judgement));
+    let evaluation = &located.evaluation;
+    let mut out = format!("{}\n", counts(evaluation));
     for group in groups(located) {
         let (first, _) = group[0];
         let _ = write!(
@@ -116,21 +116,21 @@ pub(crate) fn text(located: &Located) -> String {
         }
         let _ = writeln!(out, "  → {}", clean(&first.fix.summary));
     }
-    let scores = scores(judgement);
+    let scores = scores(evaluation);
     if !scores.is_empty() {
         out.push_str("\nScores (100 = no violations)\n");
     }
     for (name, score) in scores {
         let _ = writeln!(out, "    {score:3}  {}", clean(name));
     }
-    for line in judgement.gaps() {
+    for line in evaluation.gaps() {
         let _ = write!(out, "\n? {}", clean(&line));
     }
     out
 }
 
 pub(crate) fn json(located: &Located) -> serde_json::Result<serde_json::Value> {
-    let mut report = serde_json::to_value(&located.judgement)?;
+    let mut report = serde_json::to_value(&located.evaluation)?;
     for (nth, source) in located.sources.iter().enumerate() {
         if let Some(source) = source {
             report["findings"][nth]["source"] = serde_json::to_value(source)?;
@@ -140,8 +140,8 @@ pub(crate) fn json(located: &Located) -> serde_json::Result<serde_json::Value> {
 }
 
 pub(crate) fn markdown(located: &Located) -> String {
-    let judgement = &located.judgement;
-    let mut out = format!("# Policy: {}\n", counts(judgement));
+    let evaluation = &located.evaluation;
+    let mut out = format!("# Policy: {}\n", counts(evaluation));
     for group in groups(located) {
         let (first, _) = group[0];
         let _ = write!(
@@ -176,10 +176,10 @@ pub(crate) fn markdown(located: &Located) -> String {
         }
     }
     out.push_str("\n## Scores\n\n| namespace | score |\n|---|---:|\n");
-    for (name, score) in scores(judgement) {
+    for (name, score) in scores(evaluation) {
         let _ = writeln!(out, "| {} | {score} |", markdown::text(name));
     }
-    for line in judgement.gaps() {
+    for line in evaluation.gaps() {
         let _ = write!(out, "\n{}\n", markdown::text(&line));
     }
     out

@@ -110,14 +110,14 @@ impl Scanner {
             let started = cpu_time();
             let allowance = scanner.allowance(&request.inventory);
             let slice = allowance.map(|time| Slice::new(time, cpu_time));
-            let case = DiagnosisInput {
+            let input = DiagnosisInput {
                 inventory: &request.inventory,
                 logs: &LogBook::new(),
                 runbooks: &request.runbooks,
                 profile: &request.ctx.profile,
                 now: request.now,
             };
-            let scan = scanner.with_evidence(&case, |scanner, input| {
+            let scan = scanner.with_evidence(&input, |scanner, input| {
                 scanner.scan_now(input, &request, slice)
             });
             let took = cpu_time().saturating_sub(started);
@@ -143,16 +143,16 @@ impl Scanner {
     /// Calls `work` with a case to which the logs and the details are added.
     fn with_evidence<T>(
         &mut self,
-        case: &DiagnosisInput<'_>,
+        input: &DiagnosisInput<'_>,
         work: impl FnOnce(&mut Self, &DiagnosisInput<'_>) -> T,
     ) -> T {
-        let mut inventory = case.inventory.clone();
+        let mut inventory = input.inventory.clone();
         if !inventory.is_dump() {
             inventory.details_mut().clone_from(&self.evidence.details);
         }
         let logs = self.cache.compact_logs(&DiagnosisInput {
             logs: &self.evidence.logs,
-            ..*case
+            ..*input
         });
         self.evidence.logs = logs.clone();
         work(
@@ -160,7 +160,7 @@ impl Scanner {
             &DiagnosisInput {
                 inventory: &inventory,
                 logs: &logs,
-                ..*case
+                ..*input
             },
         )
     }
@@ -168,10 +168,10 @@ impl Scanner {
     /// Diagnoses an object in full, with all that the scans have read.
     pub(super) fn describe(
         &mut self,
-        case: &DiagnosisInput<'_>,
+        input: &DiagnosisInput<'_>,
         subject: &ObjectRef,
     ) -> Option<Conclusion> {
-        self.with_evidence(case, |scanner, input| scanner.cache.full(input, subject))
+        self.with_evidence(input, |scanner, input| scanner.cache.full(input, subject))
     }
 
     fn scan_now(

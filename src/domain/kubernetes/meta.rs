@@ -106,13 +106,13 @@ impl Meta {
 
     /// Whether the object exists only to run a VM, as a virt-launcher pod does.
     #[must_use]
-    pub fn carries_machine(&self) -> bool {
+    pub fn runs_vm(&self) -> bool {
         self.labels.is("kubevirt.io", "virt-launcher")
     }
 
     /// Whether this is a pod through which a VM has its disks, including hot-plugged ones.
     pub(crate) fn holds_vm_disks(&self) -> bool {
-        self.carries_machine() || self.labels.is("kubevirt.io", "hotplug-disk")
+        self.runs_vm() || self.labels.is("kubevirt.io", "hotplug-disk")
     }
 
     /// The Argo CD application that tracks this object, as the tracking annotation or label names it.

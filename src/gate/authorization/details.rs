@@ -11,7 +11,7 @@ impl Summary {
     pub(crate) fn details(&self) -> Vec<Section> {
         let lines = self.impact.iter().filter(|line| !line.is_shown_whole());
         let (in_git, impact): (Vec<_>, Vec<_>) = lines
-            .map(|line| Statement::new(line.weight, &line.text))
+            .map(|line| Statement::new(line.level, &line.text))
             .partition(|statement| statement.level == Some(ImpactLevel::Git));
         let is_command_shown =
             self.is_typed || self.equivalent_command() == Some(self.commands.join("; "));
@@ -26,7 +26,7 @@ impl Summary {
             _ => self.scope.clone(),
         };
         let affected = self.affected.iter().map(|object| Statement {
-            level: Some(object.weight.max(ImpactLevel::Plain)),
+            level: Some(object.level.max(ImpactLevel::Plain)),
             text: format!("{}  {}", object.name, object.what),
         });
         vec![

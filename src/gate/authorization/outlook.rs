@@ -124,7 +124,7 @@ fn sentence(text: &str) -> String {
 
 impl ImpactLine {
     fn is_in_first_view(&self) -> bool {
-        !self.first_view.is_detail || self.weight == ImpactLevel::Loss
+        !self.first_view.is_detail || self.level == ImpactLevel::Loss
     }
 
     /// Whether the first view is certain to have its whole text.
@@ -155,7 +155,7 @@ fn statements(impact: &[ImpactLine]) -> Vec<Statement> {
         let level = if view.is_loss {
             ImpactLevel::Loss
         } else {
-            line.weight
+            line.level
         };
         let statement = Statement::new(level, &text);
         if !statements.contains(&statement) {

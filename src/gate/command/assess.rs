@@ -2,7 +2,7 @@
 //! The console, `redbutton run` and user commands all ask here.
 
 use super::{
-    Judgement, Needs, TypedCommand,
+    Classification, Needs, TypedCommand,
     normalize::Context,
     to_plan::{
         extent::{Reached, reached_by},
@@ -51,16 +51,16 @@ pub(crate) struct Reach {
 
 impl Assessment {
     /// Whether the assessment of a command depends on the cluster.
-    pub(crate) fn reads_cluster(judgement: &Judgement) -> bool {
+    pub(crate) fn reads_cluster(classification: &Classification) -> bool {
         let nothing = Inventory::new();
         let profile = Profile::default();
-        plan_command(judgement, &nothing, &profile, Time::UNIX_EPOCH).is_some()
-            || reached_by(judgement, &nothing, Context::Any).depends_on_cluster()
+        plan_command(classification, &nothing, &profile, Time::UNIX_EPOCH).is_some()
+            || reached_by(classification, &nothing, Context::Any).depends_on_cluster()
     }
 
     /// Whether a command may stop pods, and so depends on whether a PVC is being deleted.
-    pub(crate) fn may_stop_pods(judgement: &Judgement) -> bool {
-        let scopes = write_scope::of_line(judgement, &Inventory::new(), Context::Any);
+    pub(crate) fn may_stop_pods(classification: &Classification) -> bool {
+        let scopes = write_scope::of_line(classification, &Inventory::new(), Context::Any);
         !scopes.all.is_empty()
     }
 
@@ -71,16 +71,19 @@ impl Assessment {
     }
 
     /// Whether a command may delete data, however mild its tier is.
-    pub(crate) fn may_reach_data(judgement: &Judgement) -> bool {
-        let mut reached = reached_by(judgement, &Inventory::new(), Context::Any);
+    pub(crate) fn may_reach_data(classification: &Classification) -> bool {
+        let mut reached = reached_by(classification, &Inventory::new(), Context::Any);
         reached.here.retain(|(extent, _)| !extent.only_names_pvcs());
         reached.anywhere || reached.depends_on_cluster()
     }
 
     /// Plans the syncs that a push causes, as for the push of a fix. It asks the remote and renders
     /// manifests. Returns `None` if what is pushed cannot be found out.
-    pub(crate) async fn of_push(judgement: &Judgement, cluster: &ClusterState) -> Option<Self> {
-        let syncs = typed_push(judgement)?.plan(cluster).await?;
+    pub(crate) async fn of_push(
+        classification: &Classification,
+        cluster: &ClusterState,
+    ) -> Option<Self> {
+        let syncs = typed_push(classification)?.plan(cluster).await?;
         Some(Self::of_syncs(syncs))
     }
 
@@ -100,17 +103,17 @@ impl Assessment {
 
     /// Plans a command, or else finds the data within its reach.
     pub(crate) fn of(
-        judgement: &Judgement,
+        classification: &Classification,
         inventory: &Inventory,
         profile: &Profile,
         now: Time,
     ) -> Self {
-        let refusal = match plan_command(judgement, inventory, profile, now) {
+        let refusal = match plan_command(classification, inventory, profile, now) {
             Some(Ok(plan)) => return Self::Planned(Box::new(plan)),
             Some(Err(refusal)) => Some(refusal),
             None => None,
         };
-        let reach = Reach::of(judgement, inventory, profile, now);
+        let reach = Reach::of(classification, inventory, profile, now);
         Self::Unplanned(Box::new(Reach { refusal, ..reach }))
     }
 
@@ -165,9 +168,9 @@ impl Assessment {
     }
 
     /// Decides what the command needs.
-    pub(crate) fn needs(&self, judgement: &Judgement) -> Needs {
+    pub(crate) fn needs(&self, classification: &Classification) -> Needs {
         let command = TypedCommand {
-            judgement: judgement.clone(),
+            classification: classification.clone(),
             assessment: self.clone(),
         };
         command.into_change("", None, DryRun::None).needs().clone()
@@ -206,8 +209,9 @@ impl Assessment {
 
     /// Whether [`Self::needs`] is final only after a preflight: the newest commit and its manifests may
     /// delete more than Argo CD's last comparison shows.
-    pub(crate) fn depends_on_preflight(&self, judgement: &Judgement) -> bool {
-        judgement.tier > Tier::Nudge && self.plan().is_some_and(|plan| plan.operation.deploys())
+    pub(crate) fn depends_on_preflight(&self, classification: &Classification) -> bool {
+        classification.tier > Tier::Nudge
+            && self.plan().is_some_and(|plan| plan.operation.deploys())
     }
 }
 
@@ -223,8 +227,13 @@ impl Reach {
     }
 
     /// Joins the plans of a line's commands with the data within the reach of the others.
-    fn of(judgement: &Judgement, inventory: &Inventory, profile: &Profile, now: Time) -> Self {
-        let mut reached = reached_by(judgement, inventory, Context::of(inventory));
+    fn of(
+        classification: &Classification,
+        inventory: &Inventory,
+        profile: &Profile,
+        now: Time,
+    ) -> Self {
+        let mut reached = reached_by(classification, inventory, Context::of(inventory));
         let mut parts = Vec::new();
         for (operation, objects) in &reached.actions {
             match plan_remaining(inventory, profile, *operation, objects.clone(), now) {
@@ -235,7 +244,7 @@ impl Reach {
             }
         }
         let plans = parts.clone();
-        let scopes = write_scope::of_line(judgement, inventory, Context::of(inventory));
+        let scopes = write_scope::of_line(classification, inventory, Context::of(inventory));
         let mut effect = plan_reach(parts, &reached.here, &scopes.all, inventory, profile, now);
         if reached.anywhere {
             effect.require_override(DataAtRisk::Lost);
@@ -243,7 +252,9 @@ impl Reach {
         }
         // as an action, that is never made without a confirmation
         let removes_finalizers = plans.iter().any(|plan| plan.operation.removes_finalizers());
-        if judgement.tier > Tier::Nudge && reached.unknown.iter().any(|unknown| unknown.is_here) {
+        if classification.tier > Tier::Nudge
+            && reached.unknown.iter().any(|unknown| unknown.is_here)
+        {
             kept::of_unknown_effect(&mut effect, inventory);
         }
         let approvals = [
@@ -316,10 +327,10 @@ fn add_unread_pvcs(
     }
 }
 
-fn typed_push(judgement: &Judgement) -> Option<TypedPush> {
-    if judgement.shell {
+fn typed_push(classification: &Classification) -> Option<TypedPush> {
+    if classification.shell {
         None
     } else {
-        TypedPush::parse(&judgement.line)
+        TypedPush::parse(&classification.line)
     }
 }

@@ -1,6 +1,6 @@
 //! A typed command as a change for the gate.
 
-use super::{Assessment, Judgement, Verdict, is_asked, judge_line, runs_freely};
+use super::{Assessment, Classification, Verdict, is_asked, judge_line, runs_freely};
 use crate::{
     domain::counted,
     gate::{
@@ -16,7 +16,7 @@ use crate::{
 /// A command line, and what is known about its effect.
 #[derive(Clone, Debug)]
 pub struct TypedCommand {
-    pub judgement: Judgement,
+    pub classification: Classification,
     pub(crate) assessment: Assessment,
 }
 
@@ -25,14 +25,14 @@ impl TypedCommand {
     pub(in crate::gate) fn of_plan(plan: OperationPlan) -> Self {
         let line = plan.commands.first().map_or("", String::as_str);
         Self {
-            judgement: judge_line(line, &Registry::default()),
+            classification: judge_line(line, &Registry::default()),
             assessment: Assessment::Planned(Box::new(plan)),
         }
     }
 
     /// Whether it is a push whose effect Git can tell.
-    pub(crate) fn is_push(judgement: &Judgement) -> bool {
-        !judgement.shell && TypedPush::parse(&judgement.line).is_some()
+    pub(crate) fn is_push(classification: &Classification) -> bool {
+        !classification.shell && TypedPush::parse(&classification.line).is_some()
     }
 
     /// Describes it for the gate. `namespace` replaces the context's own.
@@ -42,7 +42,7 @@ impl TypedCommand {
         namespace: Option<&str>,
         dry_run: DryRun,
     ) -> Change<Self> {
-        let judgement = &self.judgement;
+        let classification = &self.classification;
         let has_failed = matches!(dry_run, DryRun::Refused(_) | DryRun::Unknown(_));
         let effect = match self.assessment.plan() {
             Some(plan) => Summary::of_plan(plan, dry_run),
@@ -54,17 +54,17 @@ impl TypedCommand {
         let summary = Summary {
             context: context.into(),
             namespace: namespace.map(str::to_owned),
-            is_read_only: runs_freely(judgement),
-            is_approved: !is_asked(judgement)
+            is_read_only: runs_freely(classification),
+            is_approved: !is_asked(classification)
                 && !has_failed
                 && !stays_down
                 && effect.differences.is_empty(),
-            is_uncertain: self.assessment.is_uncertain(is_asked(judgement)),
+            is_uncertain: self.assessment.is_uncertain(is_asked(classification)),
             is_typed: true,
             word: match self.typed_for_parts() {
                 Some(texts) => texts,
                 None if effect.is_routine => String::new(),
-                None => destructive_word(judgement),
+                None => destructive_word(classification),
             },
             ..effect
         };
@@ -85,18 +85,21 @@ impl TypedCommand {
     }
 
     fn without_plan(&self) -> Summary {
-        let judgement = &self.judgement;
+        let classification = &self.classification;
         let assessment = &self.assessment;
         let effect = assessment.effect();
         let volumes = assessment.data();
-        let is_mild = judgement.verdict != Verdict::Destructive;
+        let is_mild = classification.verdict != Verdict::Destructive;
         let (route, tier) = match assessment.push() {
-            Some(syncs) if is_mild && syncs.deletes_nothing() => (Route::Push, judgement.tier),
-            Some(syncs) => (Route::Command, judgement.tier.max(syncs.tier)),
-            None if is_mild && !judgement.shell && only_changes_checkout(&judgement.line) => {
+            Some(syncs) if is_mild && syncs.deletes_nothing() => (Route::Push, classification.tier),
+            Some(syncs) => (Route::Command, classification.tier.max(syncs.tier)),
+            None if is_mild
+                && !classification.shell
+                && only_changes_checkout(&classification.line) =>
+            {
                 (Route::Checkout, Tier::Nudge)
             }
-            None => (Route::Command, judgement.tier),
+            None => (Route::Command, classification.tier),
         };
         let parts = || assessment.parts().iter();
         let predicted = effect
@@ -118,7 +121,9 @@ impl TypedCommand {
             0 if assessment.push().is_some() => "Push to Git".into(),
             0 if route == Route::Checkout => "Change the checkout".into(),
             0 if volumes.needs_override() => "Run a command that can delete data".into(),
-            0 if terminal_use(&judgement.line) == Some(TerminalUse::Shell) => "Open a shell".into(),
+            0 if terminal_use(&classification.line) == Some(TerminalUse::Shell) => {
+                "Open a shell".into()
+            }
             0 => "Run a command as typed".into(),
             pvcs if assessment.push().is_some() => {
                 format!("Push to Git, which can delete {}", counted(pvcs, "PVC"))
@@ -131,9 +136,9 @@ impl TypedCommand {
             }
             pvcs => format!("Run a command that can delete {}", counted(pvcs, "PVC")),
         };
-        let mut impact = verdict_lines(judgement);
+        let mut impact = verdict_lines(classification);
         // no approval covers this
-        if judgement.verdict == Verdict::Allowed
+        if classification.verdict == Verdict::Allowed
             && (volumes.reaches_data() || effect.has_loss() || effect.fails_check())
         {
             impact.clear();
@@ -141,13 +146,13 @@ impl TypedCommand {
         impact.extend(effect.impact.iter().cloned());
         let unknown = match assessment.refusal() {
             Some(refusal) => Some(refusal.to_string()),
-            None if judgement.verdict == Verdict::Allowed || !effect.impact.is_empty() => None,
+            None if classification.verdict == Verdict::Allowed || !effect.impact.is_empty() => None,
             None => Some("what it changes or deletes: the command runs as typed".into()),
         };
         impact.extend(unknown.map(|text| ImpactLine::new(ImpactLevel::Unknown, text)));
         Summary {
             title,
-            commands: vec![judgement.line.clone()],
+            commands: vec![classification.line.clone()],
             targets: effect.targets.clone(),
             undo: assessment.push().and_then(OperationPlan::undo),
             takes_yes: is_mild && assessment.push().is_some_and(OperationPlan::takes_yes),
@@ -169,17 +174,17 @@ impl TypedCommand {
 }
 
 /// The verb or flag that makes a command destructive; empty for any other.
-fn destructive_word(judgement: &Judgement) -> String {
-    if judgement.verdict != Verdict::Destructive {
+fn destructive_word(classification: &Classification) -> String {
+    if classification.verdict != Verdict::Destructive {
         return String::new();
     }
-    let word = judgement.matched.rsplit(' ').next();
+    let word = classification.matched.rsplit(' ').next();
     word.unwrap_or_default().to_owned()
 }
 
 /// Explains why each part of the line needs confirmation, and names the part if there are several.
-fn verdict_lines(judgement: &Judgement) -> Vec<ImpactLine> {
-    let parts = &judgement.parts;
+fn verdict_lines(classification: &Classification) -> Vec<ImpactLine> {
+    let parts = &classification.parts;
     let risky = parts.iter().filter(|part| part.verdict != Verdict::Allowed);
     let mut lines: Vec<ImpactLine> = risky
         .map(|part| {
@@ -197,7 +202,7 @@ fn verdict_lines(judgement: &Judgement) -> Vec<ImpactLine> {
         let approved = parts.iter().filter(|part| part.tier > Tier::Observe);
         lines.extend(approved.map(|part| ImpactLine::new(ImpactLevel::Plain, &part.why)));
     }
-    if lines.is_empty() && judgement.is_interpreted() {
+    if lines.is_empty() && classification.is_interpreted() {
         let text = "it is read-only, but a shell parses and runs it";
         lines.push(ImpactLine::new(ImpactLevel::Plain, text));
     }
@@ -234,10 +239,15 @@ mod tests {
     #[test]
     fn the_override_of_a_command_without_a_plan_is_typed_and_journalled() {
         let now = Time::UNIX_EPOCH;
-        let judgement = judge_line("helm uninstall plex", &Registry::default());
+        let classification = judge_line("helm uninstall plex", &Registry::default());
         let command = TypedCommand {
-            assessment: Assessment::of(&judgement, &Inventory::new(), &Profile::default(), now),
-            judgement,
+            assessment: Assessment::of(
+                &classification,
+                &Inventory::new(),
+                &Profile::default(),
+                now,
+            ),
+            classification,
         };
         let mut glass = Glass::default();
         glass.smash("lab", "a test", Time::MAX).unwrap();
@@ -255,7 +265,7 @@ mod tests {
         let registry = Registry::bundled("seed-lab");
         let try_line = |line: &str, glass: &Glass, typed: &str| {
             let command = TypedCommand {
-                judgement: judge_line(line, &registry),
+                classification: judge_line(line, &registry),
                 assessment: Assessment::unknown(),
             };
             confirm(command, glass, typed, now).map(drop)

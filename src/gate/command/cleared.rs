@@ -1,6 +1,6 @@
 //! A typed command that has passed the gate, and which commands the gate asks about.
 
-use super::{Judgement, TypedCommand, Verdict};
+use super::{Classification, TypedCommand, Verdict};
 use crate::gate::{
     Authorized, Executor, NotStarted, OperationPlan, Running, git::hook::CHECKED_VARIABLE,
 };
@@ -17,7 +17,7 @@ impl ClearedCommand {
 
     /// Whether the command needs a shell.
     pub(crate) fn needs_shell(&self) -> bool {
-        self.plan().is_none() && self.work().judgement.shell
+        self.plan().is_none() && self.work().classification.shell
     }
 
     /// Whether the command may change something, and so is written to the journal.
@@ -58,13 +58,13 @@ impl ClearedCommand {
 /// Whether a command needs a confirmation. It does not if every part is approved and no shell
 /// interprets it. In the console, a change still needs the glass to be broken.
 #[must_use]
-pub fn is_asked(judgement: &Judgement) -> bool {
-    judgement.verdict != Verdict::Allowed || judgement.is_interpreted()
+pub fn is_asked(classification: &Classification) -> bool {
+    classification.verdict != Verdict::Allowed || classification.is_interpreted()
 }
 
 /// Whether a command runs without the glass in the console: it is read-only, and no shell
 /// interprets it.
 #[must_use]
-pub fn runs_freely(judgement: &Judgement) -> bool {
-    judgement.verdict == Verdict::Allowed && !judgement.is_recorded()
+pub fn runs_freely(classification: &Classification) -> bool {
+    classification.verdict == Verdict::Allowed && !classification.is_recorded()
 }

@@ -8,11 +8,11 @@ use crate::journal::Registry;
 /// confirmation.
 #[must_use]
 pub fn learnable(line: &str, registry: &Registry) -> Option<String> {
-    let judgement = judge_line(line, registry);
-    let [part] = judgement.parts.as_slice() else {
+    let classification = judge_line(line, registry);
+    let [part] = classification.parts.as_slice() else {
         return None;
     };
-    if part.verdict != Verdict::Ask || judgement.shell || part.matched.is_empty() {
+    if part.verdict != Verdict::Ask || classification.shell || part.matched.is_empty() {
         return None;
     }
     let (name, verb) = part.matched.split_once(' ')?;

@@ -48,7 +48,7 @@ pub(super) use to_plan::is_drain;
 
 pub(crate) use to_plan::edited_object;
 pub use to_plan::plan_command;
-pub use verdict::{Judgement, Part, Verdict};
+pub use verdict::{Classification, Part, Verdict};
 
 /// Whether a tool is in the catalog.
 #[must_use]

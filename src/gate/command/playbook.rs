@@ -1,6 +1,6 @@
 //! The command that runs a guest's playbook, and how it is described for the gate.
 
-use super::{Judgement, TypedCommand, Verdict, judge_shell};
+use super::{Classification, TypedCommand, Verdict, judge_shell};
 use crate::{
     domain::{FileLine, PlaybookRun, join_truncated},
     gate::{Change, ImpactLevel, ImpactLine, Summary},
@@ -20,7 +20,7 @@ pub(crate) struct PlaybookCommand {
 
 impl PlaybookCommand {
     /// Returns the judgement on it. A check counts as a change too: tasks and lookups can run in it.
-    pub(crate) fn judgement(&self) -> Judgement {
+    pub(crate) fn classification(&self) -> Classification {
         let run = &self.run;
         let host = &self.run.entry.host;
         let mut words = vec![ANSIBLE_PLAYBOOK.to_owned()];

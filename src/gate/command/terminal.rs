@@ -1,7 +1,7 @@
 //! Decides whether a command needs a terminal, and keeps shells behind the glass.
 
 use super::{
-    Judgement, Simple, Verdict, Word,
+    Classification, Simple, Verdict, Word,
     catalog::{
         catalog,
         terminal::{TerminalRule, TerminalUse, terminal_rules},
@@ -24,38 +24,47 @@ pub(crate) fn terminal_use(line: &str) -> Option<TerminalUse> {
 
 /// Returns the use of a line that gets the terminal although it may not need it. A shell counts
 /// wherever the classifier found it, also inside `sh -c`.
-pub(crate) fn forced_terminal_use(judgement: &Judgement) -> TerminalUse {
-    let parts = judgement.parts.iter();
+pub(crate) fn forced_terminal_use(classification: &Classification) -> TerminalUse {
+    let parts = classification.parts.iter();
     let mut nested = parts.filter_map(|part| terminal_use(&part.command));
     if nested.any(|found| found == TerminalUse::Shell) {
         return TerminalUse::Shell;
     }
-    terminal_use(&judgement.line).unwrap_or(TerminalUse::Prompt)
+    terminal_use(&classification.line).unwrap_or(TerminalUse::Prompt)
 }
 
 /// Makes a shell count as a change, so that it needs the glass and is journalled. The verdict stays:
 /// an approved shell needs no confirmation.
-pub(crate) fn guard_shell(mut judgement: Judgement, terminal: Option<TerminalUse>) -> Judgement {
-    if terminal == Some(TerminalUse::Shell) && judgement.tier < Tier::Disrupt {
+pub(crate) fn guard_shell(
+    mut classification: Classification,
+    terminal: Option<TerminalUse>,
+) -> Classification {
+    if terminal == Some(TerminalUse::Shell) && classification.tier < Tier::Disrupt {
         let why = "opens a shell";
-        let shell = part(&judgement.line, Verdict::Allowed, Tier::Disrupt, why, "");
-        judgement.parts.push(shell);
-        judgement.tier = Tier::Disrupt;
-        judgement.why = why.into();
+        let shell = part(
+            &classification.line,
+            Verdict::Allowed,
+            Tier::Disrupt,
+            why,
+            "",
+        );
+        classification.parts.push(shell);
+        classification.tier = Tier::Disrupt;
+        classification.why = why.into();
     }
-    judgement
+    classification
 }
 
 /// Returns the judgement on a shell whose arguments the console chose.
-pub(crate) fn judge_shell(line: String, verdict: Verdict, why: &str) -> Judgement {
+pub(crate) fn judge_shell(line: String, verdict: Verdict, why: &str) -> Classification {
     let shell = part(&line, verdict, Tier::Disrupt, why, "");
-    Judgement::from_parts(line, vec![shell], false)
+    Classification::from_parts(line, vec![shell], false)
 }
 
 /// Returns the judgement on the fixed checks inside a container, which count as a shell.
-pub(crate) fn judge_inspection(arguments: &[String]) -> Judgement {
+pub(crate) fn judge_inspection(arguments: &[String]) -> Classification {
     let why = "runs read-only checks in a container";
-    Judgement {
+    Classification {
         is_inspection: true,
         ..judge_shell(shell_words(arguments), Verdict::Allowed, why)
     }
@@ -309,9 +318,12 @@ mod tests {
             "virtctl console win11",
             "oc exec -it web -- less /etc/hosts",
         ] {
-            let judgement = guard_shell(judge_line(line, &registry), terminal_use(line));
-            assert!(!runs_freely(&judgement) && !is_asked(&judgement), "{line}");
-            assert!(judgement.is_recorded(), "{line}");
+            let classification = guard_shell(judge_line(line, &registry), terminal_use(line));
+            assert!(
+                !runs_freely(&classification) && !is_asked(&classification),
+                "{line}"
+            );
+            assert!(classification.is_recorded(), "{line}");
         }
         let top = guard_shell(judge_line("top", &registry), terminal_use("top"));
         assert!(runs_freely(&top));

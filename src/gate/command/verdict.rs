@@ -77,7 +77,7 @@ impl Part {
 
 /// The verdict on a command line, which is that of its most severe part.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct Judgement {
+pub struct Classification {
     /// The command line as typed.
     #[serde(skip)]
     pub line: String,
@@ -102,7 +102,7 @@ pub struct Judgement {
     pub(crate) is_inspection: bool,
 }
 
-impl Judgement {
+impl Classification {
     /// Whether the line may change something, and so is written to the journal.
     #[must_use]
     pub fn is_recorded(&self) -> bool {

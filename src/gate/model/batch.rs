@@ -23,9 +23,9 @@ pub(in crate::gate) struct ObjectImpact {
 impl ObjectImpact {
     /// Its row in the list of affected objects.
     pub(in crate::gate) fn affected_object(&self, detail: String) -> AffectedObject {
-        let weight = self.facts.iter().map(|fact| fact.weight).max();
+        let level = self.facts.iter().map(|fact| fact.level).max();
         AffectedObject {
-            weight: weight.unwrap_or(ImpactLevel::Plain),
+            level: level.unwrap_or(ImpactLevel::Plain),
             name: self.name.clone(),
             what: detail,
         }
@@ -38,7 +38,7 @@ pub(in crate::gate) fn merge(impacts: &[ObjectImpact]) -> Vec<ImpactLine> {
     for impact in impacts {
         for fact in &impact.facts {
             let same = |other: &ImpactLine| {
-                (other.weight, other.merge_key()) == (fact.weight, fact.merge_key())
+                (other.level, other.merge_key()) == (fact.level, fact.merge_key())
             };
             let group = groups.iter_mut().find(|(first, _)| same(first));
             match group {
@@ -51,7 +51,7 @@ pub(in crate::gate) fn merge(impacts: &[ObjectImpact]) -> Vec<ImpactLine> {
         .into_iter()
         .map(|(first, members)| {
             let mut merged =
-                ImpactLine::new(first.weight, merged_text(first, &members, impacts.len()));
+                ImpactLine::new(first.level, merged_text(first, &members, impacts.len()));
 
             merged.first_view = merged_first_view(first, &members, impacts.len());
             merged.drift = if impacts.len() == 1 {
@@ -86,7 +86,7 @@ fn merged_first_view(
 
 fn merged_text(first: &ImpactLine, members: &[(&str, &ImpactLine)], total: usize) -> String {
     let common = first.merge_key();
-    if first.weight == ImpactLevel::Git {
+    if first.level == ImpactLevel::Git {
         let paths: BTreeSet<&str> = members.iter().map(|(_, fact)| &*fact.git_path).collect();
         return match paths.len() {
             0 | 1 => first.text.clone(),
@@ -95,17 +95,17 @@ fn merged_text(first: &ImpactLine, members: &[(&str, &ImpactLine)], total: usize
     }
     let covers_all = members.len() >= total;
     // the same unknown for every object is one general line
-    let is_general = covers_all && first.weight == ImpactLevel::Unknown && common == first.text;
+    let is_general = covers_all && first.level == ImpactLevel::Unknown && common == first.text;
     match members {
         _ if first.is_whole || is_general => first.text.clone(),
         [(_, fact)] if covers_all => fact.text.clone(),
         [(name, fact)] => format!("{name}: {}", fact.text),
         many => {
             let separator = if common == first.text { ":" } else { "" };
-            let names = if covers_all || first.weight == ImpactLevel::Plain {
+            let names = if covers_all || first.level == ImpactLevel::Plain {
                 String::new()
             } else {
-                let limit = if first.weight == ImpactLevel::Loss {
+                let limit = if first.level == ImpactLevel::Loss {
                     MAX_NAMES_FOR_LOSS
                 } else {
                     MAX_NAMES
@@ -210,7 +210,7 @@ mod tests {
         let all = [impact("a", vec![fact])];
         assert_eq!(merge(&all)[0].text, "x makes a new one");
         assert_eq!(
-            all[0].affected_object(String::new()).weight,
+            all[0].affected_object(String::new()).level,
             ImpactLevel::Plain
         );
     }

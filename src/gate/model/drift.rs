@@ -108,6 +108,6 @@ impl ImpactLine {
 
     /// Whether it says that Argo CD will not undo the change.
     pub(in crate::gate) fn denies_drift(&self) -> bool {
-        self.is_about_drift() && self.weight == ImpactLevel::Plain
+        self.is_about_drift() && self.level == ImpactLevel::Plain
     }
 }

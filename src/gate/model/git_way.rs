@@ -61,7 +61,7 @@ pub(in crate::gate) fn complete(impact: &mut Vec<ImpactLine>, lookups: Vec<GitLo
         {
             *line = drift.line(&found.value);
             // a change that lasts needs no advice on how to keep it
-            impact[at].first_view.is_detail = line.weight == ImpactLevel::Plain;
+            impact[at].first_view.is_detail = line.level == ImpactLevel::Plain;
         }
     }
     let of_guests = lookups.find(|found| !found.text.is_empty());

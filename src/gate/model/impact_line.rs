@@ -26,7 +26,7 @@ pub const GIT_WAY: &str = "Git way: ";
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ImpactLine {
     /// Its severity.
-    pub weight: ImpactLevel,
+    pub level: ImpactLevel,
     /// Its text.
     pub text: String,
     /// The plural wording, which follows `both` or `3 of 22`. Empty if there is none.
@@ -64,9 +64,9 @@ pub(in crate::gate) struct ListEntry {
 impl ImpactLine {
     /// A line about one object, or about the whole change.
     #[must_use]
-    pub fn new(weight: ImpactLevel, text: impl Into<String>) -> Self {
+    pub fn new(level: ImpactLevel, text: impl Into<String>) -> Self {
         Self {
-            weight,
+            level,
             text: text.into(),
             plural: String::new(),
             is_whole: false,
@@ -115,7 +115,7 @@ impl ImpactLine {
     /// Puts a text before each of its wordings.
     pub(in crate::gate) fn prepend(&mut self, prefix: &str) {
         if self.first_view.brief.is_none() {
-            self.first_view.brief = open_question(self.weight, &self.text);
+            self.first_view.brief = open_question(self.level, &self.text);
         }
         for wording in self.wordings() {
             wording.insert_str(0, prefix);
@@ -158,7 +158,7 @@ impl ImpactLine {
     /// Formats the line for the journal, with a prefix in place of the symbol.
     #[must_use]
     pub fn recorded(&self) -> String {
-        let head = match self.weight {
+        let head = match self.level {
             ImpactLevel::Git => GIT_WAY,
             ImpactLevel::Unknown => UNKNOWN,
             ImpactLevel::Plain | ImpactLevel::Caution | ImpactLevel::Loss => "",
@@ -177,7 +177,7 @@ pub(in crate::gate) fn open_question(level: ImpactLevel, text: &str) -> Option<S
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AffectedObject {
     /// The highest severity among its impact lines.
-    pub weight: ImpactLevel,
+    pub level: ImpactLevel,
     /// Its name.
     pub name: String,
     /// What happens to it, or its UID.

@@ -380,8 +380,8 @@ impl OperationPlan {
     }
 
     /// Adds a line to its impact.
-    pub(in crate::gate) fn add_impact(&mut self, weight: ImpactLevel, text: impl Into<String>) {
-        self.impact.push(ImpactLine::new(weight, text));
+    pub(in crate::gate) fn add_impact(&mut self, level: ImpactLevel, text: impl Into<String>) {
+        self.impact.push(ImpactLine::new(level, text));
     }
 
     /// Adds a line to the details of its impact.
@@ -472,7 +472,7 @@ impl OperationPlan {
     pub(in crate::gate) fn has_loss(&self) -> bool {
         self.impact
             .iter()
-            .any(|line| line.weight == ImpactLevel::Loss)
+            .any(|line| line.level == ImpactLevel::Loss)
     }
 
     /// Whether it neither goes around Git nor deletes anything that does not come back by itself.
@@ -499,7 +499,7 @@ impl OperationPlan {
     /// Puts the most severe lines first and drops those that repeat a text.
     pub(in crate::gate) fn sort(&mut self) {
         self.impact
-            .compact_sort_by_key(|fact| std::cmp::Reverse(fact.weight));
+            .compact_sort_by_key(|fact| std::cmp::Reverse(fact.level));
         let mut texts = HashSet::new();
         self.impact.retain(|line| texts.insert(line.text.clone()));
     }

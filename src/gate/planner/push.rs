@@ -542,7 +542,7 @@ impl OperationPlan {
             let lines: Vec<&str> = self
                 .impact
                 .iter()
-                .filter(|line| line.weight == ImpactLevel::Loss)
+                .filter(|line| line.level == ImpactLevel::Loss)
                 .map(|line| &*line.text)
                 .collect();
             losses.push((target.object.clone(), true, lines.join("; ")));

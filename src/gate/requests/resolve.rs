@@ -8,7 +8,7 @@ use crate::{
     },
     gate::{
         Refusal, SyncOptions,
-        command::{Judgement, Verdict, judge_line, runs_freely, terminal_use},
+        command::{Classification, Verdict, judge_line, runs_freely, terminal_use},
         operation::{
             AppOperation, GuestOperation, JobOperation, NodeOperation, Operation, PodOperation,
             StorageOperation, VmOperation, WorkloadOperation,
@@ -30,7 +30,7 @@ pub(crate) enum ResolvedChange {
     Deletion(ObjectRef),
     Operation(Operation, ObjectRef),
     /// Its verdict is never [`Verdict::Allowed`].
-    Command(Judgement),
+    Command(Classification),
     Fix(RequestedFix),
 }
 
@@ -109,13 +109,13 @@ impl Resolver<'_> {
         if terminal_use(line).is_some() {
             return Err(ResolveError::Interactive);
         }
-        let mut judgement = judge_line(line, self.registry);
-        if runs_freely(&judgement) {
+        let mut classification = judge_line(line, self.registry);
+        if runs_freely(&classification) {
             return Err(ResolveError::ReadOnly);
         }
         // an approval covers only what the user types
-        judgement.verdict = judgement.verdict.max(Verdict::Ask);
-        Ok(ResolvedChange::Command(judgement))
+        classification.verdict = classification.verdict.max(Verdict::Ask);
+        Ok(ResolvedChange::Command(classification))
     }
 
     /// Finds the one object that a text names. It never chooses among several.
@@ -173,8 +173,8 @@ impl ActionName {
         if value.is_some() && !matches!(self, Self::Scale | Self::Expand | Self::Rollback) {
             return Err(ResolveError::Value("no value for this action"));
         }
-        let is_machine = object.is_guest() || &*object.kind == "VirtualMachine";
-        let on_machine = |on_vm, on_guest| {
+        let is_vm_or_guest = object.is_guest() || &*object.kind == "VirtualMachine";
+        let on_vm_or_guest = |on_vm, on_guest| {
             if object.is_guest() {
                 Operation::Guest(on_guest)
             } else {
@@ -196,7 +196,9 @@ impl ActionName {
             Self::Rollback => Operation::App(AppOperation::Rollback(
                 value.ok_or(ResolveError::Value("a history ID"))?.into(),
             )),
-            Self::Restart if is_machine => on_machine(VmOperation::Restart, GuestOperation::Reboot),
+            Self::Restart if is_vm_or_guest => {
+                on_vm_or_guest(VmOperation::Restart, GuestOperation::Reboot)
+            }
             Self::Restart => Operation::Workload(WorkloadOperation::Restart),
             Self::Evict => Operation::Pod(PodOperation::Evict),
             Self::Cordon => Operation::Node(NodeOperation::Cordon),
@@ -205,11 +207,11 @@ impl ActionName {
             Self::Trigger => Operation::Job(JobOperation::Trigger),
             Self::Suspend => Operation::Job(JobOperation::Suspend),
             Self::Resume => Operation::Job(JobOperation::Resume),
-            Self::Start => on_machine(VmOperation::Start, GuestOperation::Start),
-            Self::Stop => on_machine(VmOperation::Stop, GuestOperation::Stop),
+            Self::Start => on_vm_or_guest(VmOperation::Start, GuestOperation::Start),
+            Self::Stop => on_vm_or_guest(VmOperation::Stop, GuestOperation::Stop),
             Self::Shutdown => Operation::Guest(GuestOperation::Shutdown),
             Self::Pause => Operation::Vm(VmOperation::Pause),
-            Self::Unpause => on_machine(VmOperation::Unpause, GuestOperation::Resume),
+            Self::Unpause => on_vm_or_guest(VmOperation::Unpause, GuestOperation::Resume),
             Self::Migrate => Operation::Vm(VmOperation::Migrate),
             // the planner names it after the current time
             Self::Snapshot => Operation::Guest(GuestOperation::TakeSnapshot(0)),
@@ -234,7 +236,7 @@ impl ResolvedChange {
                     guest.map_or_else(|| action.label(), |guest| action.label_for(guest, now));
                 format!("{}: {words}", object.short())
             }
-            Self::Command(judgement) => format!("$ {}", judgement.line),
+            Self::Command(classification) => format!("$ {}", classification.line),
             Self::Fix(fix) => format!("fix {} in Git", fix.object.short()),
         }
     }

@@ -78,7 +78,7 @@ fn related(inventory: &Inventory, object: &ObjectRef) -> Vec<ObjectRef> {
                 .map(|key| Kind::LvmCluster.at(key))
                 .collect()
         }
-        Some(Object::Pod(pod)) => match inventory.machine_of(&pod) {
+        Some(Object::Pod(pod)) => match inventory.vmi_of(&pod) {
             Some(vmi) => vm_and_instance(&vmi.meta.key),
             None => Vec::new(),
         },

@@ -112,9 +112,9 @@ mod tests {
 
     #[test]
     fn loss_is_described_with_its_most_common_reason() {
-        let stranded = |machine: bool, refusal: Refusal| Stranded {
+        let stranded = |is_vm: bool, refusal: Refusal| Stranded {
             pod: Key::new("a", "b"),
-            machine,
+            is_vm,
             why: Obstacle::Refused(refusal),
         };
         let mut loss = Loss::default();

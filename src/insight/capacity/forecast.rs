@@ -244,10 +244,7 @@ impl<'s, 'a> Scenario<'s, 'a> {
             let pod = new.pod;
             let size = (pod.request("memory").value(), pod.request("cpu").milli());
             let first = match order {
-                Order::Likely => (
-                    -i64::from(pod.spec.priority),
-                    i64::from(pod.meta.carries_machine()),
-                ),
+                Order::Likely => (-i64::from(pod.spec.priority), i64::from(pod.meta.runs_vm())),
                 Order::LargestFirst => (0, 0),
                 Order::SmallestFirst => size,
                 Order::FewestNodesFirst => (i64::try_from(new.choices()).unwrap_or(i64::MAX), 0),
@@ -270,10 +267,10 @@ impl<'s, 'a> Scenario<'s, 'a> {
             ..Loss::default()
         };
         let mut strand = |pod: &Pod, reason: Obstacle| {
-            let machine = pod.meta.carries_machine();
+            let is_vm = pod.meta.runs_vm();
             loss.stranded.push(Stranded {
                 pod: pod.meta.key.clone(),
-                machine,
+                is_vm,
                 why: reason,
             });
         };

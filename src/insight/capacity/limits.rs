@@ -106,7 +106,7 @@ fn check_storage(
         .storage
         .get(&**name)
         .is_some_and(|facts| facts.local);
-    if local && request.size.machine {
+    if local && request.size.is_vm {
         let text = format!("a VM on {name} cannot migrate: its disk is local to one node");
         answer.add_reason(Level::Warning, text);
     } else if local {

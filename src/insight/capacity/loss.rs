@@ -36,7 +36,7 @@ pub struct Stranded {
     /// The pod.
     pub pod: Key,
     /// Whether it runs a VM.
-    pub machine: bool,
+    pub is_vm: bool,
     /// The shortest accurate reason.
     pub why: Obstacle,
 }
@@ -49,7 +49,7 @@ impl Loss {
         let vms = self
             .stranded
             .iter()
-            .filter(|stranded| stranded.machine)
+            .filter(|stranded| stranded.is_vm)
             .count();
         let counts = [
             (vms, "VM", "VMs"),
@@ -102,7 +102,7 @@ mod tests {
     fn described(reasons: &[&Refusal]) -> String {
         let stranded = reasons.iter().map(|why| Stranded {
             pod: Key::default(),
-            machine: false,
+            is_vm: false,
             why: Obstacle::Refused((*why).clone()),
         });
         let loss = Loss {

@@ -27,7 +27,7 @@ pub use forecast::Forecast;
 pub(crate) use forecast::{PodPlacement, Verdict};
 pub use loss::{Loss, LossOutcome, Stranded};
 pub use namespaces::{NamespaceUse, namespaces};
-pub use node::{Cluster, NodeCapacity, PodCount, Share, blade, cluster, nodes};
+pub use node::{Cluster, NodeCapacity, PodCount, Share, cluster, nodes, of_node};
 pub(crate) use node::{PODS_LOADING, uncounted_pods};
 pub(crate) use not_modelled::NOT_MODELLED;
 pub(crate) use overview::CapacityOverview;

@@ -110,7 +110,7 @@ pub fn nodes(inventory: &Inventory, profile: &Profile) -> Vec<NodeCapacity> {
     inventory
         .nodes
         .iter()
-        .map(|node| blade(inventory, profile, node))
+        .map(|node| of_node(inventory, profile, node))
         .collect()
 }
 
@@ -134,7 +134,7 @@ pub(crate) fn uncounted_pods(inventory: &Inventory) -> Option<&'static str> {
 
 /// Returns the capacity of one node.
 #[must_use]
-pub fn blade(inventory: &Inventory, profile: &Profile, node: &Node) -> NodeCapacity {
+pub fn of_node(inventory: &Inventory, profile: &Profile, node: &Node) -> NodeCapacity {
     let name = node.meta.name();
     let facts = profile.blades.get(&**name);
     let usage = inventory.node_usage.get(name);

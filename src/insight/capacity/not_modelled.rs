@@ -74,7 +74,7 @@ fn gaps(inventory: &Inventory, pod: &Pod) -> impl Iterator<Item = &'static str> 
             "labels of namespaces that could not be read",
         ),
         (
-            pod.meta.carries_machine() && inventory.machine_of(pod).is_none(),
+            pod.meta.runs_vm() && inventory.vmi_of(pod).is_none(),
             "CPU model of VMs that could not be read",
         ),
     ];

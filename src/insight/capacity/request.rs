@@ -57,7 +57,7 @@ pub struct Footprint {
     /// The size's name in the profile; empty for an explicit `CPU/MEMORY`.
     pub name: String,
     /// Whether this is a VM. If so, `cpu` and `memory` are the guest's.
-    pub machine: bool,
+    pub is_vm: bool,
     /// Requested CPU, in cores.
     pub cpu: Quantity,
     /// Requested memory, in bytes.
@@ -101,9 +101,9 @@ pub fn sizes(profile: &Profile) -> Vec<Footprint> {
     let vms = profile.vm_sizes.iter().map(|size| (size, true));
     let mut all: Vec<Footprint> = workloads
         .chain(vms)
-        .filter_map(|((name, size), machine)| footprint(name, size, machine))
+        .filter_map(|((name, size), is_vm)| footprint(name, size, is_vm))
         .collect();
-    all.compact_sort_by_key(|size| (size.machine, size.memory, size.cpu));
+    all.compact_sort_by_key(|size| (size.is_vm, size.memory, size.cpu));
     all
 }
 
@@ -116,7 +116,7 @@ fn footprint(name: &str, size: &Size, is_vm: bool) -> Option<Footprint> {
         .zip(size.memory_limit.parse().ok());
     Some(Footprint {
         name: name.to_owned(),
-        machine: is_vm,
+        is_vm,
         cpu: size.cpu.parse().ok()?,
         memory: size.memory.parse().ok()?,
         limits: limits.map(|(cpu, memory)| [cpu, memory]),

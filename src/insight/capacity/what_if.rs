@@ -131,7 +131,7 @@ fn simulate<'s, 'a>(
     }
     let preempted = replace_victims(&mut answer, &mut simulation, preempted);
     answer.landings = placements(now, &simulation, pod, &preempted, &profile.thresholds);
-    if request.size.machine && !has_kubevirt(inventory) {
+    if request.size.is_vm && !has_kubevirt(inventory) {
         let text = format!("no node has the label {SCHEDULABLE}: only CPU and memory were checked");
         answer.add_reason(Level::Warning, text);
     }
@@ -238,7 +238,7 @@ fn needs_kvm(inventory: &Inventory) -> bool {
 /// Builds one replica as the scheduler would see it.
 fn replica_pod(inventory: &Inventory, request: &WorkloadRequest) -> Pod {
     let size = &request.size;
-    let [cpu, memory] = if size.machine {
+    let [cpu, memory] = if size.is_vm {
         vm_requests(inventory, size.cpu.value(), size.memory)
     } else {
         [size.cpu, size.memory]
@@ -251,7 +251,7 @@ fn replica_pod(inventory: &Inventory, request: &WorkloadRequest) -> Pod {
         .iter()
         .map(|(key, value)| (key.clone(), value.clone()));
     let mut selector: Vec<_> = labels.collect();
-    if size.machine && has_kubevirt(inventory) {
+    if size.is_vm && has_kubevirt(inventory) {
         selector.retain(|(key, _)| **key != *SCHEDULABLE);
         selector.push((SCHEDULABLE.into(), "true".into()));
         if needs_kvm(inventory) {

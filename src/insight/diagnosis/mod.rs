@@ -140,34 +140,36 @@ pub(crate) enum Description {
 
 /// Diagnoses one object. Returns `None` if the object is unknown.
 #[must_use]
-pub fn diagnose(case: &DiagnosisInput<'_>, subject: &ObjectRef) -> Option<Diagnosis> {
-    conclusion_of(case, subject, &Arc::default()).map(Conclusion::into_diagnosis)
+pub fn diagnose(input: &DiagnosisInput<'_>, subject: &ObjectRef) -> Option<Diagnosis> {
+    conclusion_of(input, subject, &Arc::default()).map(Conclusion::into_diagnosis)
 }
 
 /// Like [`diagnose`], but keeps what a fix needs.
 pub(crate) fn conclusion_of(
-    case: &DiagnosisInput<'_>,
+    input: &DiagnosisInput<'_>,
     subject: &ObjectRef,
     memo: &Arc<Memo>,
 ) -> Option<Conclusion> {
-    let (conclusion, _) = diagnose_sharing(case, subject, memo, Keep::All, Description::Full);
+    let (conclusion, _) = diagnose_sharing(input, subject, memo, Keep::All, Description::Full);
     conclusion
 }
 
 /// Diagnoses one object with the caches of other diagnoses of the same inventory. Also returns the
 /// inputs that were read. Every diagnosis that is returned has been masked.
 pub(crate) fn diagnose_sharing(
-    case: &DiagnosisInput<'_>,
+    input: &DiagnosisInput<'_>,
     subject: &ObjectRef,
     memo: &Arc<Memo>,
     keep: Keep,
     description: Description,
 ) -> (Option<Conclusion>, Inputs) {
-    let mut cx = Context::new(*case, memo);
-    let found = match find(case.inventory, subject) {
-        Some(object) if case.inventory.is_unapplied() => Some(unapplied(object.reference()).into()),
+    let mut cx = Context::new(*input, memo);
+    let found = match find(input.inventory, subject) {
+        Some(object) if input.inventory.is_unapplied() => {
+            Some(unapplied(object.reference()).into())
+        }
         Some(object) => Some(diagnose_object(&mut cx, &object, keep, description)),
-        None if subject.is_guest() || case.inventory.has_of_proxmox(subject) => {
+        None if subject.is_guest() || input.inventory.has_of_proxmox(subject) => {
             guest::examine(&mut cx, subject)
                 .map(|(state, fault)| concluded(&mut cx, subject, state, fault, description))
         }
@@ -182,7 +184,7 @@ pub(crate) fn diagnose_sharing(
                 description,
             ))
         }
-        None => case.inventory.message_subject(subject).map(|subject| {
+        None => input.inventory.message_subject(subject).map(|subject| {
             let (state, fault) = messages::examine(&mut cx, subject);
             let mut found = concluded(&mut cx, &subject.object, state, fault, description);
             if !messages::is_addressable(subject) {
@@ -202,8 +204,9 @@ pub(crate) fn diagnose_sharing(
 }
 
 /// Whether a pod is ready and does not keep restarting.
-pub(crate) fn is_healthy(case: &DiagnosisInput<'_>, pod: &Pod, memo: &Arc<Memo>) -> bool {
-    pod.is_ready() && pod_stage::stage(&Context::new(*case, memo), pod) == pod_stage::Stage::Healthy
+pub(crate) fn is_healthy(input: &DiagnosisInput<'_>, pod: &Pod, memo: &Arc<Memo>) -> bool {
+    pod.is_ready()
+        && pod_stage::stage(&Context::new(*input, memo), pod) == pod_stage::Stage::Healthy
 }
 
 /// Returns the diagnosis of a manifest, which has no state.
@@ -239,7 +242,7 @@ fn diagnose_object(
     found.on_its_way =
         !fault && matches!(object, Object::Workload(own) if workload::is_starting(cx, own));
     if description == Description::Full && keep.accepts(&found) {
-        found.state = summary::describe(&cx.case, object);
+        found.state = summary::describe(&cx.input, object);
     }
     found
 }

@@ -182,16 +182,16 @@ pub(crate) fn needs(object: &Object) -> Vec<(&'static str, ObjectRef)> {
 }
 
 /// Examines every object of some namespaces that no controller has made.
-pub(crate) fn foresee(case: &DiagnosisInput<'_>, namespaces: &BTreeSet<Text>) -> Vec<Foreseen> {
+pub(crate) fn foresee(input: &DiagnosisInput<'_>, namespaces: &BTreeSet<Text>) -> Vec<Foreseen> {
     let memo = Arc::default();
     let mut all = Vec::<Foreseen>::new();
     let objects = namespaces
         .iter()
-        .flat_map(|namespace| case.inventory.objects_in(Some(namespace)));
+        .flat_map(|namespace| input.inventory.objects_in(Some(namespace)));
     for object in objects
         .filter(|object| object.meta().controller().is_none() && !object.meta().deleting.is_some())
     {
-        let mut cx = Context::new(*case, &memo);
+        let mut cx = Context::new(*input, &memo);
         let mut found = missing(&cx, &object);
         compare(&mut cx, &object);
         found.extend(

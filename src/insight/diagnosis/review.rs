@@ -44,7 +44,7 @@ impl Grounds {
             let ports = service.ports.iter();
             target_ports.extend(ports.map(|port| target_port::candidates(cx, service, port)));
         }
-        if cx.case.runbooks.edits(&cause.runbook).is_empty() {
+        if cx.input.runbooks.edits(&cause.runbook).is_empty() {
             finding
                 .facts
                 .retain(|name, _| !WORDING.split(' ').any(|word| word == name));
@@ -103,9 +103,13 @@ pub(crate) struct Review<'a> {
 }
 
 impl<'a> Review<'a> {
-    pub(crate) fn new(case: DiagnosisInput<'a>, conclusion: &'a Conclusion, cause: &Cause) -> Self {
+    pub(crate) fn new(
+        input: DiagnosisInput<'a>,
+        conclusion: &'a Conclusion,
+        cause: &Cause,
+    ) -> Self {
         Self {
-            cx: Context::new(case, &Arc::default()),
+            cx: Context::new(input, &Arc::default()),
             grounds: conclusion.grounds_of(cause),
         }
     }

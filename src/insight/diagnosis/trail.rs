@@ -13,9 +13,9 @@ use crate::domain::{Node, Object, ObjectRef, Pod, join_truncated};
 const MAX_PEERS: usize = 3;
 
 /// Returns every object that the rules examine for a subject, including those that they find healthy.
-pub(crate) fn examined(case: &DiagnosisInput<'_>, subject: &ObjectRef) -> Vec<ObjectRef> {
-    let mut cx = Context::new(*case, &Arc::default());
-    if let Some(object) = super::find(case.inventory, subject) {
+pub(crate) fn examined(input: &DiagnosisInput<'_>, subject: &ObjectRef) -> Vec<ObjectRef> {
+    let mut cx = Context::new(*input, &Arc::default());
+    if let Some(object) = super::find(input.inventory, subject) {
         let brief = super::Description::Brief;
         super::diagnose_object(&mut cx, &object, super::Keep::Notable, brief);
     }
@@ -23,22 +23,22 @@ pub(crate) fn examined(case: &DiagnosisInput<'_>, subject: &ObjectRef) -> Vec<Ob
 }
 
 /// Returns how a pod or a node differs from what works, one line for each difference.
-pub(crate) fn differences(case: &DiagnosisInput<'_>, object: &Object) -> Vec<String> {
+pub(crate) fn differences(input: &DiagnosisInput<'_>, object: &Object) -> Vec<String> {
     match object {
-        Object::Pod(pod) => of_pod(case, pod),
-        Object::Node(own) => of_node(case, own, &node::healthy_peers(case.inventory, own)),
+        Object::Pod(pod) => of_pod(input, pod),
+        Object::Node(own) => of_node(input, own, &node::healthy_peers(input.inventory, own)),
         _ => Vec::new(),
     }
 }
 
-fn of_pod(case: &DiagnosisInput<'_>, pod: &Pod) -> Vec<String> {
-    let inventory = case.inventory;
+fn of_pod(input: &DiagnosisInput<'_>, pod: &Pod) -> Vec<String> {
+    let inventory = input.inventory;
     let admitted = admission::changes(inventory, pod).unwrap_or_default();
     let mut lines = labelled("compared with its template", &admitted);
     if pod.is_ready() {
         return lines;
     }
-    if let Some(rollout) = revision::suspect(&Context::new(*case, &Arc::default()), pod) {
+    if let Some(rollout) = revision::suspect(&Context::new(*input, &Arc::default()), pod) {
         let state = if rollout.baseline_is_ready {
             "has a ready pod"
         } else {
@@ -58,14 +58,14 @@ fn of_pod(case: &DiagnosisInput<'_>, pod: &Pod) -> Vec<String> {
         if !hosts.is_empty() {
             lines.push(format!("its replicas are ready on {}", names(&hosts)));
         }
-        lines.extend(of_node(case, own, &hosts));
+        lines.extend(of_node(input, own, &hosts));
     }
     lines
 }
 
-fn of_node(case: &DiagnosisInput<'_>, own: &Node, peers: &[&Node]) -> Vec<String> {
+fn of_node(input: &DiagnosisInput<'_>, own: &Node, peers: &[&Node]) -> Vec<String> {
     let label = format!("node {} compared with {}", own.meta.name(), names(peers));
-    labelled(&label, &node::differences(case.inventory, own, peers))
+    labelled(&label, &node::differences(input.inventory, own, peers))
 }
 
 fn names(nodes: &[&Node]) -> String {

@@ -123,9 +123,9 @@ fn every_relation_is_walked_in_both_directions() {
 
 #[test]
 fn evidence_reaches_what_is_called_and_not_what_shares_a_class() {
-    let found = with_case(&cluster(), |case| {
-        let diagnosis = diagnose(case, &at(POD)).unwrap();
-        Collector::new(case, diagnosis).wanted(case).manifests
+    let found = with_case(&cluster(), |input| {
+        let diagnosis = diagnose(input, &at(POD)).unwrap();
+        Collector::new(input, diagnosis).wanted(input).manifests
     });
     for wanted in [
         "Service/books/ledger",
@@ -146,10 +146,10 @@ fn outlasts_changes(rule: impl Fn(&DiagnosisInput<'_>, &Graph<'_>) -> bool) -> [
     [true, false].map(|is_service| {
         let mut dump = cluster();
         let indexes = Arc::default();
-        let stamp = with_case(&dump, |case| {
-            let recording = Recording::new(case);
-            let run = |case: &DiagnosisInput<'_>| {
-                assert!(rule(case, &Graph::sharing(case.inventory, &indexes)));
+        let stamp = with_case(&dump, |input| {
+            let recording = Recording::new(input);
+            let run = |input: &DiagnosisInput<'_>| {
+                assert!(rule(input, &Graph::sharing(input.inventory, &indexes)));
                 ((), Inputs::default())
             };
             // The second run finds the indexes built.
@@ -157,7 +157,7 @@ fn outlasts_changes(rule: impl Fn(&DiagnosisInput<'_>, &Graph<'_>) -> bool) -> [
             recording
                 .run(run)
                 .1
-                .stamp(case, &Default::default(), &"shop".into())
+                .stamp(input, &Default::default(), &"shop".into())
         });
         let key = Key::new("books", "ledger");
         if is_service {
@@ -170,33 +170,33 @@ fn outlasts_changes(rule: impl Fn(&DiagnosisInput<'_>, &Graph<'_>) -> bool) -> [
             dump.logs
                 .put(LogKey::of(&key, &"a".into(), false), Ok("up".into()))
         }
-        with_case(&dump, |case| {
-            stamp.is_current(case, &Default::default(), false)
+        with_case(&dump, |input| {
+            stamp.is_current(input, &Default::default(), false)
         })
     })
 }
 
 #[test]
 fn a_result_is_outdated_by_changes_to_whatever_its_rule_read() {
-    let local = outlasts_changes(|case, graph| {
-        case.inventory.nodes.iter().count() == 1 && graph.targets(&at(POD), Mounts).len() == 1
+    let local = outlasts_changes(|input, graph| {
+        input.inventory.nodes.iter().count() == 1 && graph.targets(&at(POD), Mounts).len() == 1
     });
     assert_eq!(local, [true, true]);
-    let direct = outlasts_changes(|case, _| case.inventory.services.find("books", "x").is_none());
+    let direct = outlasts_changes(|input, _| input.inventory.services.find("books", "x").is_none());
     assert_eq!(direct, [false, true]);
     let indexed = outlasts_changes(|_, graph| graph.namespace("books").slices("x").is_empty());
     assert_eq!(indexed, [false, true]);
     assert_eq!(
-        outlasts_changes(|case, _| case.inventory.pods.iter().count() > 0),
+        outlasts_changes(|input, _| input.inventory.pods.iter().count() > 0),
         [true, true]
     );
     for (pod, outlasts) in [("ledger", false), ("other", true)] {
-        let logs = outlasts_changes(|case, _| case.logs.of_pod("books", pod).count() == 0);
+        let logs = outlasts_changes(|input, _| input.logs.of_pod("books", pod).count() == 0);
         assert_eq!(logs, [true, outlasts]);
     }
     assert!(!outlasts_changes(|_, graph| graph.service_at("10.0.0.1").is_none())[0]);
     assert_eq!(
-        outlasts_changes(|case, _| case.logs.is_empty()),
+        outlasts_changes(|input, _| input.logs.is_empty()),
         [true, false]
     );
 }
@@ -204,23 +204,23 @@ fn a_result_is_outdated_by_changes_to_whatever_its_rule_read() {
 #[test]
 fn a_result_that_names_an_application_outlasts_a_refresh_but_not_a_new_revision() {
     let mut dump = cluster();
-    let stamp = with_case(&dump, |case| {
-        let read = |case: &DiagnosisInput<'_>| {
-            let apps = Graph::new(case.inventory).targets(&at("StatefulSet/shop/db"), DeployedBy);
+    let stamp = with_case(&dump, |input| {
+        let read = |input: &DiagnosisInput<'_>| {
+            let apps = Graph::new(input.inventory).targets(&at("StatefulSet/shop/db"), DeployedBy);
             (apps, Inputs::default())
         };
-        Recording::new(case)
+        Recording::new(input)
             .run(read)
             .1
-            .stamp(case, &Default::default(), &"shop".into())
+            .stamp(input, &Default::default(), &"shop".into())
     });
     for (revision, is_current) in [("", true), ("3f2c1ab", false)] {
         let mut app = dump.inventory.apps.iter().next().unwrap().clone();
         Arc::make_mut(&mut app).revision = revision.into();
         dump.inventory.put(Object::App(app));
         assert_eq!(
-            with_case(&dump, |case| stamp.is_current(
-                case,
+            with_case(&dump, |input| stamp.is_current(
+                input,
                 &Default::default(),
                 false
             )),

@@ -191,7 +191,7 @@ mod tests {
             let slice = steps.map(|steps| Slice::new(Duration::from_millis(steps), clock));
             let mut cache = std::mem::take(&mut self.cache);
             let before = cache.computed;
-            let scan = self.with_case(|case| cache.scan_within(case, also, slice));
+            let scan = self.with_case(|input| cache.scan_within(input, also, slice));
             self.cache = cache;
             (scan, self.cache.computed - before)
         }
@@ -244,15 +244,15 @@ mod tests {
         let start = cluster.now;
         inputs.reads.add_namespace("team-1");
         let stamps = ["team-0", "team-1"]
-            .map(|own| cluster.with_case(|case| inputs.clone().stamp(case, &memo, &own.into())));
+            .map(|own| cluster.with_case(|input| inputs.clone().stamp(input, &memo, &own.into())));
         cluster.put(pod(1, 1, "Failed"));
         let delay = recompute_delay(&cluster.inventory);
         let mut current_after = |seconds| {
             cluster.now = start + SignedDuration::from_secs(seconds);
-            cluster.with_case(|case| {
+            cluster.with_case(|input| {
                 stamps
                     .each_ref()
-                    .map(|stamp| stamp.is_current(case, &memo, false))
+                    .map(|stamp| stamp.is_current(input, &memo, false))
             })
         };
         assert_eq!(current_after(delay - 1), [true, false]);
@@ -311,7 +311,8 @@ mod tests {
             let (mut scan, _) = cluster.scan(None, &[]);
             let mut cache = std::mem::take(&mut cluster.cache);
             let before = cache.computed;
-            cluster.with_case(|case| cache.describe(case, &mut scan, std::slice::from_ref(&shown)));
+            cluster
+                .with_case(|input| cache.describe(input, &mut scan, std::slice::from_ref(&shown)));
             assert_eq!(cache.computed - before, expected);
             cluster.cache = cache;
             let has_steps = |object| !scan.diagnoses[object].causes[0].fix.steps.is_empty();

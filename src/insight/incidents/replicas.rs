@@ -33,25 +33,25 @@ pub(super) struct Alike {
 /// Groups the pods that fail in the same way. Moves one that has a log, or else one that
 /// `is_diagnosed`, to the front of its group.
 pub(super) fn alike(
-    case: &DiagnosisInput<'_>,
+    input: &DiagnosisInput<'_>,
     symptoms: &mut [Symptom],
     is_diagnosed: impl Fn(&ObjectRef) -> bool,
 ) -> Vec<Alike> {
     let mut groups: FxHashMap<u64, Vec<usize>> = FxHashMap::default();
     for (at, symptom) in symptoms.iter().enumerate() {
-        let pod = pod(case.inventory, &symptom.object);
-        if let Some(failure) = pod.and_then(|pod| failure(case.inventory, pod)) {
+        let pod = pod(input.inventory, &symptom.object);
+        if let Some(failure) = pod.and_then(|pod| failure(input.inventory, pod)) {
             groups.entry(failure).or_default().push(at);
         }
     }
     let groups = groups.into_values().filter_map(|mut others| {
         let example = others.remove(0);
         let mut all = std::iter::once(example).chain(others.iter().copied());
-        let logged = all.clone().find(|at| has_log(case, &symptoms[*at].object));
+        let logged = all.clone().find(|at| has_log(input, &symptoms[*at].object));
         if let Some(best) = logged.or_else(|| all.find(|at| is_diagnosed(&symptoms[*at].object))) {
             symptoms.swap(example, best);
         }
-        others.retain(|at| !has_log(case, &symptoms[*at].object));
+        others.retain(|at| !has_log(input, &symptoms[*at].object));
         (!others.is_empty()).then_some(Alike { example, others })
     });
     groups.collect()
@@ -71,18 +71,18 @@ pub(super) fn holds_for_all(inventory: &Inventory, diagnosis: &Diagnosis) -> boo
 
 /// Whether an object is a healthy pod, about which the diagnosis of its workload says all there is.
 pub(super) fn is_left_to_workload(
-    case: &DiagnosisInput<'_>,
+    input: &DiagnosisInput<'_>,
     object: &ObjectRef,
     memo: &Arc<Memo>,
 ) -> bool {
     let has_workload = || {
-        let workload = case.inventory.workload_of(object);
+        let workload = input.inventory.workload_of(object);
         matches!(&*workload.kind, "Deployment" | "StatefulSet" | "DaemonSet")
-            && case.inventory.object(&workload).is_some()
+            && input.inventory.object(&workload).is_some()
     };
-    pod(case.inventory, object).is_some_and(|pod| is_healthy(case, pod, memo))
+    pod(input.inventory, object).is_some_and(|pod| is_healthy(input, pod, memo))
         && has_workload()
-        && !has_log(case, object)
+        && !has_log(input, object)
 }
 
 fn pod<'a>(inventory: &'a Inventory, object: &ObjectRef) -> Option<&'a Pod> {
@@ -90,8 +90,8 @@ fn pod<'a>(inventory: &'a Inventory, object: &ObjectRef) -> Option<&'a Pod> {
     inventory.pods.get(key).map(|pod| &**pod)
 }
 
-fn has_log(case: &DiagnosisInput<'_>, pod: &ObjectRef) -> bool {
-    let mut logs = case.logs.of_pod(&pod.key.namespace, &pod.key.name);
+fn has_log(input: &DiagnosisInput<'_>, pod: &ObjectRef) -> bool {
+    let mut logs = input.logs.of_pod(&pod.key.namespace, &pod.key.name);
     logs.next().is_some()
 }
 

@@ -49,23 +49,23 @@ pub fn incident_of<'a>(incidents: &'a [Incident], object: &ObjectRef) -> Option<
 
 /// Scans the whole inventory.
 #[must_use]
-pub fn survey(case: &DiagnosisInput<'_>) -> Scan {
-    survey_with(case, &[])
+pub fn survey(input: &DiagnosisInput<'_>) -> Scan {
+    survey_with(input, &[])
 }
 
 /// Scans the whole inventory and also diagnoses the objects in `also`, which create no incidents of
 /// their own.
 #[must_use]
-pub fn survey_with(case: &DiagnosisInput<'_>, also: &[ObjectRef]) -> Scan {
-    Cache::default().scan(case, also)
+pub fn survey_with(input: &DiagnosisInput<'_>, also: &[ObjectRef]) -> Scan {
+    Cache::default().scan(input, also)
 }
 
 impl Cache {
     /// Runs a scan that diagnoses only what changed since the previous one.
-    pub(crate) fn scan(&mut self, case: &DiagnosisInput<'_>, also: &[ObjectRef]) -> Scan {
+    pub(crate) fn scan(&mut self, input: &DiagnosisInput<'_>, also: &[ObjectRef]) -> Scan {
         Scan {
-            losses: self.losses(case),
-            ..self.scan_without_losses(case, also)
+            losses: self.losses(input),
+            ..self.scan_without_losses(input, also)
         }
     }
 
@@ -73,17 +73,17 @@ impl Cache {
     /// large cluster are brief.
     pub(crate) fn scan_within(
         &mut self,
-        case: &DiagnosisInput<'_>,
+        input: &DiagnosisInput<'_>,
         also: &[ObjectRef],
         slice: Option<Slice>,
     ) -> Scan {
-        self.description = if is_large(case.inventory) {
+        self.description = if is_large(input.inventory) {
             Description::Brief
         } else {
             Description::Full
         };
         self.slice = slice;
-        let mut scan = self.scan(case, also);
+        let mut scan = self.scan(input, also);
         scan.is_behind = self.slice.take().is_some_and(|slice| slice.has_refused());
         scan
     }
@@ -91,37 +91,37 @@ impl Cache {
     /// Like [`Self::scan`], but does not simulate the loss of nodes.
     pub(crate) fn scan_without_losses(
         &mut self,
-        case: &DiagnosisInput<'_>,
+        input: &DiagnosisInput<'_>,
         also: &[ObjectRef],
     ) -> Scan {
-        let symptoms = symptom_subjects(case);
+        let symptoms = symptom_subjects(input);
         self.follow_symptoms(&symptoms);
         if self.slice.is_some() {
-            self.catch_up(case, &symptoms);
+            self.catch_up(input, &symptoms);
         }
-        let mut examined = self.examine_symptoms(case, symptoms);
-        let revealed = self.examine_others(case, &examined);
+        let mut examined = self.examine_symptoms(input, symptoms);
+        let revealed = self.examine_others(input, &examined);
         examined.extend(revealed);
-        self.group(case, examined, also)
+        self.group(input, examined, also)
     }
 
     /// Scans only the objects that have a symptom. That shows most of what there is to read.
-    pub(crate) fn scan_symptoms(&mut self, case: &DiagnosisInput<'_>) -> Scan {
-        let symptoms = symptom_subjects(case);
+    pub(crate) fn scan_symptoms(&mut self, input: &DiagnosisInput<'_>) -> Scan {
+        let symptoms = symptom_subjects(input);
         self.follow_symptoms(&symptoms);
-        let examined = self.examine_symptoms(case, symptoms);
-        self.group(case, examined, &[])
+        let examined = self.examine_symptoms(input, symptoms);
+        self.group(input, examined, &[])
     }
 
     /// Scans the cluster, and makes a conclusion agree with the incidents.
-    pub(crate) fn reconcile(&mut self, case: &DiagnosisInput<'_>, conclusion: &mut Conclusion) {
-        let mut scan = self.scan_without_losses(case, &[]);
+    pub(crate) fn reconcile(&mut self, input: &DiagnosisInput<'_>, conclusion: &mut Conclusion) {
+        let mut scan = self.scan_without_losses(input, &[]);
         // The causes that it may take over are shown, so they need their description.
         for subject in scan.subjects_around(&conclusion.subject) {
             let full = if subject == conclusion.subject {
                 Some(conclusion.clone())
             } else {
-                self.compute(case, &subject)
+                self.compute(input, &subject)
             };
             scan.diagnoses
                 .extend(full.map(|full| (subject, Arc::new(full))));
@@ -132,13 +132,13 @@ impl Cache {
     /// Groups diagnoses into incidents, and ends the scan.
     fn group(
         &mut self,
-        case: &DiagnosisInput<'_>,
+        input: &DiagnosisInput<'_>,
         examined: Vec<Examined>,
         also: &[ObjectRef],
     ) -> Scan {
         let mut out = Scan::default();
         let mut builder = IncidentBuilder::new(
-            case.inventory,
+            input.inventory,
             examined.iter().map(|(_, symptom)| &symptom.object),
         );
         for (found, mut symptom) in examined {
@@ -156,7 +156,7 @@ impl Cache {
                     if found.on_its_way
                         || symptom.what.is_empty()
                         || !found.causes.is_empty()
-                            && is_shipped(case.inventory, &symptom.object)
+                            && is_shipped(input.inventory, &symptom.object)
                         || FULLY_COVERED_KINDS.contains(&&*symptom.object.kind) => {}
                 _ => builder.add_unexplained(&symptom),
             }
@@ -164,9 +164,9 @@ impl Cache {
                 .extend(found.map(|found| (symptom.object, found)));
         }
         out.incidents = builder.finish();
-        self.alerts.add_to(&mut out.incidents, case.inventory);
+        self.alerts.add_to(&mut out.incidents, input.inventory);
         for object in also {
-            match self.compute(case, object) {
+            match self.compute(input, object) {
                 Some(mut found) => {
                     out.reconcile_with_grounds(&mut found);
                     out.diagnoses.insert(object.clone(), Arc::new(found));
@@ -174,18 +174,18 @@ impl Cache {
                 None => out.unknown.push(object.clone()),
             }
         }
-        self.finish(case);
+        self.finish(input);
         out
     }
 
     /// Diagnoses the objects that have a symptom.
     fn examine_symptoms(
         &mut self,
-        case: &DiagnosisInput<'_>,
+        input: &DiagnosisInput<'_>,
         mut symptoms: Vec<Symptom>,
     ) -> Vec<Examined> {
         let groups = if self.shares_replicas {
-            replicas::alike(case, &mut symptoms, |pod| self.knows(pod))
+            replicas::alike(input, &mut symptoms, |pod| self.knows(pod))
         } else {
             Vec::new()
         };
@@ -195,34 +195,34 @@ impl Cache {
         let own: Vec<_> = own.map(|at| subjects[at]).collect();
         let found: FxHashMap<_, _> = own
             .iter()
-            .zip(self.diagnoses(case, &own, Keep::All))
+            .zip(self.diagnoses(input, &own, Keep::All))
             .collect();
         for group in &groups {
             let example = subjects[group.example];
             if found[&example]
                 .as_ref()
-                .is_some_and(|found| replicas::holds_for_all(case.inventory, found))
+                .is_some_and(|found| replicas::holds_for_all(input.inventory, found))
             {
                 for &other in &group.others {
                     subjects[other] = example;
                 }
             }
         }
-        let found = self.diagnoses(case, &subjects, Keep::All);
+        let found = self.diagnoses(input, &subjects, Keep::All);
         found.into_iter().zip(symptoms).collect()
     }
 
     /// Checks all other objects, and returns those whose diagnosis has something to report.
-    fn examine_others(&mut self, case: &DiagnosisInput<'_>, known: &[Examined]) -> Vec<Examined> {
+    fn examine_others(&mut self, input: &DiagnosisInput<'_>, known: &[Examined]) -> Vec<Examined> {
         let known: FxHashSet<_> = known.iter().map(|(_, symptom)| &symptom.object).collect();
-        let others = self.sweep(case, &known);
-        let found = self.diagnoses(case, &Vec::from_iter(&others), Keep::Notable);
+        let others = self.sweep(input, &known);
+        let found = self.diagnoses(input, &Vec::from_iter(&others), Keep::Notable);
         let revealed = found.into_iter().zip(others).filter_map(|(found, object)| {
             let found = found?;
             let mut symptom = symptom_from_diagnosis(object, &found);
             // A pod that is ready between two crashes shows no symptom.
-            if let Some(Object::Pod(pod)) = case.inventory.object(&symptom.object) {
-                symptom.since = first_crash(case.inventory, &pod);
+            if let Some(Object::Pod(pod)) = input.inventory.object(&symptom.object) {
+                symptom.since = first_crash(input.inventory, &pod);
             }
             Some((Some(found), symptom))
         });
@@ -241,12 +241,12 @@ fn warning(object: ObjectRef, summary: String, since: Option<Time>) -> Symptom {
 }
 
 /// Objects whose own state shows that something is wrong.
-fn symptom_subjects(case: &DiagnosisInput<'_>) -> Vec<Symptom> {
-    let inventory = case.inventory;
+fn symptom_subjects(input: &DiagnosisInput<'_>) -> Vec<Symptom> {
+    let inventory = input.inventory;
     if inventory.is_unapplied() {
         return Vec::new();
     }
-    let mut all = symptoms(inventory, case.profile, case.now);
+    let mut all = symptoms(inventory, input.profile, input.now);
     for kind in [
         WorkloadKind::Deployment,
         WorkloadKind::StatefulSet,

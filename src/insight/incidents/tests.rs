@@ -14,9 +14,9 @@ use crate::{
 };
 
 /// Reconciles a diagnosis with a scan that saves no work.
-pub(crate) fn reconcile(case: &DiagnosisInput<'_>, diagnosis: &mut Diagnosis) {
+pub(crate) fn reconcile(input: &DiagnosisInput<'_>, diagnosis: &mut Diagnosis) {
     let mut cache = Cache::parallel();
-    cache.scan_without_losses(case, &[]).reconcile(diagnosis);
+    cache.scan_without_losses(input, &[]).reconcile(diagnosis);
 }
 
 struct Cluster(Dump, Runbooks, Profile);
@@ -87,7 +87,7 @@ impl Cluster {
         self.0.logs.put(key, Ok(text.into()));
     }
 
-    fn case(&self) -> DiagnosisInput<'_> {
+    fn input(&self) -> DiagnosisInput<'_> {
         DiagnosisInput {
             inventory: &self.0.inventory,
             logs: &self.0.logs,
@@ -100,7 +100,10 @@ impl Cluster {
     /// Returns a brief scan, and the number of diagnoses that it took.
     fn scan(&self) -> (Scan, usize) {
         let mut cache = Cache::brief(Arc::default());
-        (cache.scan_without_losses(&self.case(), &[]), cache.computed)
+        (
+            cache.scan_without_losses(&self.input(), &[]),
+            cache.computed,
+        )
     }
 }
 
@@ -139,7 +142,7 @@ fn the_replica_with_a_log_speaks_for_those_without_one() {
     let (scan, computed) = cluster.scan();
     assert_eq!(scan.diagnoses[&replica(0)].subject, replica(3));
     assert!(scan.own_diagnosis(&replica(3)).is_none(), "it is brief");
-    let scan = Cache::continuous().scan(&cluster.case(), &[]);
+    let scan = Cache::continuous().scan(&cluster.input(), &[]);
     assert!(scan.own_diagnosis(&replica(0)).is_none());
     assert!(scan.own_diagnosis(&replica(3)).is_some());
     cluster.log(&replica(4), "panic: something else\n");
@@ -168,8 +171,8 @@ fn a_list_of_incidents_describes_nothing_but_its_causes() {
 #[test]
 fn the_grounds_of_a_cause_reach_a_fix_but_no_output() {
     let cluster = Cluster::with_replicas(&[crashing("OOMKilled", 137)]);
-    let found = conclusion_of(&cluster.case(), &replica(0), &Arc::default()).unwrap();
-    let review = Review::new(cluster.case(), &found, &found.causes[0]);
+    let found = conclusion_of(&cluster.input(), &replica(0), &Arc::default()).unwrap();
+    let review = Review::new(cluster.input(), &found, &found.causes[0]);
     let facts = &review.grounds.unwrap().facts;
     assert!(facts.contains(&("container".into(), "app".into())));
     assert!(facts.iter().all(|(name, _)| name != "storage_network"));
@@ -180,7 +183,7 @@ fn the_grounds_of_a_cause_reach_a_fix_but_no_output() {
 fn a_subject_is_as_certain_as_its_incident() {
     let cluster = Cluster::with_replicas(&[crashing("OOMKilled", 137)]);
     let (scan, _) = cluster.scan();
-    let found = conclusion_of(&cluster.case(), &replica(0), &Arc::default()).unwrap();
+    let found = conclusion_of(&cluster.input(), &replica(0), &Arc::default()).unwrap();
     let mut own = found.into_diagnosis();
     own.causes[0].confidence = 0.5;
     let listed = scan.incidents[0].certainty();
@@ -193,7 +196,7 @@ fn a_subject_is_as_certain_as_its_incident() {
 /// subject the same causes.
 fn assert_same_as_full_scan(path: &Path) {
     let cluster = Cluster::read(path);
-    let case = cluster.case();
+    let input = cluster.input();
     let outline = |scan: &Scan| {
         let line = |incident: &Incident| {
             let Incident {
@@ -210,17 +213,17 @@ fn assert_same_as_full_scan(path: &Path) {
         };
         Vec::from_iter(scan.incidents.iter().map(line))
     };
-    let full = Cache::default().scan_without_losses(&case, &[]);
+    let full = Cache::default().scan_without_losses(&input, &[]);
     assert_eq!(outline(&cluster.scan().0), outline(&full));
     for incident in full.incidents.iter().take(5) {
-        let Some(mut found) = conclusion_of(&case, &incident.root, &Arc::default()) else {
+        let Some(mut found) = conclusion_of(&input, &incident.root, &Arc::default()) else {
             continue;
         };
         let mut expected = found.clone().into_diagnosis();
-        super::reconcile(&case, &mut expected);
-        Cache::brief(Arc::default()).reconcile(&case, &mut found);
+        super::reconcile(&input, &mut expected);
+        Cache::brief(Arc::default()).reconcile(&input, &mut found);
         assert_eq!(*found, expected);
-        let has_grounds = |cause| Review::new(case, &found, cause).grounds.is_some();
+        let has_grounds = |cause| Review::new(input, &found, cause).grounds.is_some();
         assert!(found.causes.iter().all(has_grounds));
     }
 }

@@ -63,7 +63,7 @@ pub struct Question<'a> {
 
 /// The result of a policy check.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
-pub struct Judgement {
+pub struct Evaluation {
     /// Findings, worst first.
     pub findings: Vec<Finding>,
     /// The compliance score of each namespace, from 0 to 100.
@@ -75,7 +75,7 @@ pub struct Judgement {
     pub absent: Vec<Text>,
 }
 
-impl Judgement {
+impl Evaluation {
     /// Returns the worst severity among the findings that are not suppressed.
     #[must_use]
     pub fn worst(&self) -> Option<Severity> {
@@ -110,7 +110,7 @@ impl Judgement {
 
 /// Evaluates all rules.
 #[must_use]
-pub fn judge(input: &Question<'_>) -> Judgement {
+pub fn judge(input: &Question<'_>) -> Evaluation {
     let Question {
         inventory,
         extras,
@@ -161,7 +161,7 @@ pub fn judge(input: &Question<'_>) -> Judgement {
         why: skipped.describe(),
         rules: Vec::new(),
     }));
-    Judgement {
+    Evaluation {
         score: score::scores(&cx, &findings),
         findings,
         not_judged,

@@ -20,7 +20,7 @@ pub(super) fn is_created_by_platform(cx: &PolicyContext<'_>, object: &Object) ->
     let meta = object.meta();
     let namespace = &*meta.key.namespace;
     let name = &*meta.key.name;
-    if has_word(TRANSIENT_KINDS, object.kind()) || meta.carries_machine() {
+    if has_word(TRANSIENT_KINDS, object.kind()) || meta.runs_vm() {
         return true;
     }
     match object {

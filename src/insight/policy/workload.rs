@@ -188,7 +188,7 @@ fn replicated_workloads<'a>(
         .flat_map(|table| table.iter())
         .filter(|workload| {
             in_scope(&workload.meta.key.namespace)
-                && !workload.meta.carries_machine()
+                && !workload.meta.runs_vm()
                 && (workload.kind.kind() != Kind::ReplicaSet || workload.meta.owners.is_empty())
         });
     selected

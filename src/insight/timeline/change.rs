@@ -20,7 +20,8 @@ pub enum ChangeKind {
     /// A Proxmox VE task.
     Task,
     /// An action taken from this console.
-    Deed,
+    #[serde(rename = "deed")]
+    Action,
 }
 
 impl ChangeKind {
@@ -34,7 +35,7 @@ impl ChangeKind {
             Self::Condition => "condition",
             Self::Restart => "restart",
             Self::Task => "task",
-            Self::Deed => "action",
+            Self::Action => "action",
         }
     }
 

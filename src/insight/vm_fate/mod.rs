@@ -210,7 +210,7 @@ pub(crate) enum Launcher<'a> {
 impl<'a> Launcher<'a> {
     /// `None` for any other pod.
     pub(crate) fn of(inventory: &'a Inventory, pod: &'a Pod) -> Option<Self> {
-        if !pod.meta.carries_machine() {
+        if !pod.meta.runs_vm() {
             return None;
         }
         if pod.is_finished() {
@@ -221,7 +221,7 @@ impl<'a> Launcher<'a> {
         let owner = owner.filter(|owner| &*owner.kind == Kind::Vmi.as_str());
         let vmi = match owner {
             Some(owner) => inventory.vmis.find(pod.meta.namespace(), &owner.name),
-            None => inventory.machine_of(pod),
+            None => inventory.vmi_of(pod),
         };
         Some(match vmi {
             Some(vmi) if vmi.has_ended() => Self::Empty,

@@ -9,7 +9,7 @@ use crate::{
     domain::{AnsibleSources, Guest, ObjectRef, Time},
     fix::Fixer,
     gitops::CacheMode,
-    insight::policy::Judgement,
+    insight::policy::Evaluation,
     inventory::Inventory,
     snapshot::{
         manifests::Manifests,
@@ -25,7 +25,7 @@ pub(crate) async fn evaluate(
     reader: Option<KubeReader>,
     namespace: Option<String>,
     now: Time,
-) -> Judgement {
+) -> Evaluation {
     evaluate_with_repo(ctx, inventory, reader, namespace, None, now).await
 }
 
@@ -37,12 +37,12 @@ pub(crate) async fn evaluate_with_repo(
     namespace: Option<String>,
     repo: Option<PathBuf>,
     now: Time,
-) -> Judgement {
+) -> Evaluation {
     if inventory.is_unapplied()
         && let Some(checkout) = ctx.globals.dump.as_deref()
         && let Some(manifests) = Manifests::read(checkout, CacheMode::Cached)
     {
-        return evaluate_manifests(ctx, &manifests, namespace.as_deref(), now).judgement;
+        return evaluate_manifests(ctx, &manifests, namespace.as_deref(), now).evaluation;
     }
     let mut inputs = inputs::read(
         inventory,

@@ -15,7 +15,7 @@ pub(super) fn named(
     is_vm: bool,
 ) -> Result<Footprint, ScaffoldError> {
     let mut all = sizes(profile);
-    all.retain(|size| size.machine == is_vm && !size.cpu.is_zero() && !size.memory.is_zero());
+    all.retain(|size| size.is_vm == is_vm && !size.cpu.is_zero() && !size.memory.is_zero());
     let found = all.iter().find(|size| size.name == name).cloned();
     found.ok_or_else(|| {
         let names: Vec<&str> = all.iter().map(|size| size.name.as_str()).collect();
@@ -28,7 +28,7 @@ pub(super) fn named(
 
 /// Returns the smallest workload size, which sidecars and the LimitRange use.
 pub(super) fn smallest(profile: &Profile) -> Option<Footprint> {
-    sizes(profile).into_iter().find(|size| !size.machine)
+    sizes(profile).into_iter().find(|size| !size.is_vm)
 }
 
 /// Returns the CPU and memory limits, which are never below the requests.
@@ -54,7 +54,7 @@ pub(super) fn of_pod(main: &Footprint, sidecar: &Footprint, count: usize) -> Foo
         } else {
             String::new()
         },
-        machine: false,
+        is_vm: false,
         cpu: total(main.cpu, sidecar.cpu),
         memory: total(main.memory, sidecar.memory),
         limits: Some([total(cpu, sidecar_cpu), total(memory, sidecar_memory)]),

@@ -8,7 +8,7 @@ use serde_json::Value;
 use super::{Manifests, manifest::Manifest};
 use crate::{
     domain::{Kind, ObjectRef, declared::manifest::kind, edit::FieldPath},
-    insight::policy::{Extras, Finding, Judgement, Unjudged},
+    insight::policy::{Evaluation, Extras, Finding, Unjudged},
     inventory::Inventory,
     sources::dump,
 };
@@ -35,7 +35,7 @@ impl fmt::Display for Source {
 
 /// The result of a policy check, with the place of each finding.
 pub(crate) struct Located {
-    pub judgement: Judgement,
+    pub evaluation: Evaluation,
     /// One entry for each finding, in the same order; empty unless a checkout was checked.
     pub sources: Vec<Option<Source>>,
 }
@@ -43,7 +43,7 @@ pub(crate) struct Located {
 impl Manifests {
     /// Checks the manifests with `judge`. An inventory holds one object of a name, so where overlays
     /// define several versions of it, each further version takes another round.
-    pub(crate) fn check(&self, judge: impl Fn(&Inventory, &Extras) -> Judgement) -> Located {
+    pub(crate) fn check(&self, judge: impl Fn(&Inventory, &Extras) -> Evaluation) -> Located {
         let mut versions: BTreeMap<ObjectRef, Vec<&Manifest>> = BTreeMap::new();
         for manifest in &self.all {
             let known = versions.entry(manifest.reference()).or_default();
@@ -54,7 +54,7 @@ impl Manifests {
         let rounds = versions.values().map(Vec::len).max().unwrap_or(1);
         // By severity, rule and object, which is also the order of the report.
         let mut found: BTreeMap<_, Vec<(Finding, Option<Source>)>> = BTreeMap::new();
-        let mut judgement = Judgement::default();
+        let mut evaluation = Evaluation::default();
         for round in 0..rounds {
             let chosen: BTreeMap<&ObjectRef, &Manifest> = versions
                 .iter()
@@ -78,20 +78,23 @@ impl Manifests {
                     alike.push((finding, source));
                 }
             }
-            for (namespace, score) in judgement.score {
+            for (namespace, score) in evaluation.score {
                 let lowest = result.score.entry(namespace).or_insert(score);
                 *lowest = score.min(*lowest);
             }
-            judgement = result;
+            evaluation = result;
         }
         let unread = self.skipped.iter().map(|skipped| Unjudged {
             why: format!("{}: {}", skipped.file, skipped.why),
             rules: Vec::new(),
         });
-        judgement.not_judged.extend(unread);
+        evaluation.not_judged.extend(unread);
         let sources;
-        (judgement.findings, sources) = found.into_values().flatten().unzip();
-        Located { judgement, sources }
+        (evaluation.findings, sources) = found.into_values().flatten().unzip();
+        Located {
+            evaluation,
+            sources,
+        }
     }
 
     fn source(&self, all: &BTreeMap<&ObjectRef, &Manifest>, finding: &Finding) -> Option<Source> {
@@ -115,8 +118,8 @@ impl Manifests {
 pub(crate) fn judge_all(
     root: &Path,
     manifests: &[(&str, &Value)],
-    judge: impl Fn(&Inventory, &Extras) -> Judgement,
-) -> Judgement {
+    judge: impl Fn(&Inventory, &Extras) -> Evaluation,
+) -> Evaluation {
     let inventory = dump::of_manifests(root, manifests.iter().copied()).inventory;
     let mut extras = Extras::default();
     for (_, manifest) in manifests

@@ -10,7 +10,7 @@ use crate::{
     domain::ObjectRef,
     gate::{
         GlassError, ImpactLevel, ImpactLine,
-        command::{Judgement, edited_object},
+        command::{Classification, edited_object},
         git::GitGate,
     },
     gitops::ManifestFile,
@@ -50,8 +50,8 @@ pub(crate) fn begin(app: &mut App) {
 }
 
 /// Looks for the file of the object that a typed `oc edit` names. Returns the ID of the search.
-pub(crate) fn find_for_command(app: &mut App, judgement: &Judgement) -> Option<u64> {
-    let object = edited_object(judgement, &command::inventory_for_commands(app))?;
+pub(crate) fn find_for_command(app: &mut App, classification: &Classification) -> Option<u64> {
+    let object = edited_object(classification, &command::inventory_for_commands(app))?;
     Some(find(app, object))
 }
 

@@ -17,7 +17,7 @@ use super::{
 };
 use crate::{
     domain::{ObjectRef, counted},
-    gate::command::{Judgement, PortForward, runs_freely},
+    gate::command::{Classification, PortForward, runs_freely},
 };
 use protocol::{ForwardEvent, ForwardRequest};
 use state::{Forward, State};
@@ -32,13 +32,13 @@ pub(super) fn is_possible(app: &App, object: &ObjectRef) -> bool {
 
 /// Starts a typed command in the background if it is a plain port-forward. Returns whether it is
 /// one.
-pub(super) fn start_typed(app: &mut App, judgement: &Judgement) -> bool {
-    if judgement.shell {
+pub(super) fn start_typed(app: &mut App, classification: &Classification) -> bool {
+    if classification.shell {
         return false;
     }
-    match PortForward::from_line(&judgement.line) {
+    match PortForward::from_line(&classification.line) {
         None => return false,
-        Some(Ok(_)) if !runs_freely(judgement) => return false,
+        Some(Ok(_)) if !runs_freely(classification) => return false,
         Some(_) if app.opening != StartMode::Live => app.notify(NOT_LIVE),
         Some(Ok(command)) => {
             let command = command.or_in_namespace(app.namespace.as_deref());

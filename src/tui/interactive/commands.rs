@@ -21,7 +21,7 @@ const COPY_PREFIX: usize = 40;
 
 fn launch(arguments: &[&str], verdict: Verdict, why: &str) -> Launch {
     Launch {
-        judgement: judge_shell(shell_words(arguments), verdict, why),
+        classification: judge_shell(shell_words(arguments), verdict, why),
         terminal: Some(TerminalUse::Shell),
         leftover: None,
         container: None,

@@ -49,7 +49,7 @@ pub(crate) fn inspect(app: &mut App) {
         }
     };
     let with = |tool| Launch {
-        judgement: judge_inspection(&inspection.command(tool)),
+        classification: judge_inspection(&inspection.command(tool)),
         terminal: None,
         leftover: None,
         container: None,

@@ -135,7 +135,9 @@ pub(super) fn find_tool(app: &mut App, launches: Vec<Launch>) {
         [tool] => format!("{tool} is not installed"),
         tools => format!("neither {} is installed", tools.join(" nor ")),
     };
-    let lines = launches.iter().map(|launch| launch.judgement.line.clone());
+    let lines = launches
+        .iter()
+        .map(|launch| launch.classification.line.clone());
     let request = InteractiveRequest::FindTool {
         lines: lines.collect(),
         missing: format!("{problem} (not found in PATH); nothing was run"),

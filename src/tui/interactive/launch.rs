@@ -3,14 +3,15 @@
 use crate::{
     domain::{Key, ObjectRef, Text},
     gate::command::{
-        Judgement, PlaybookCommand, TerminalUse, forced_terminal_use, guard_shell, terminal_use,
+        Classification, PlaybookCommand, TerminalUse, forced_terminal_use, guard_shell,
+        terminal_use,
     },
     insight::diagnosis::inside::Inspection,
 };
 
 /// A classified command.
 pub(crate) struct Launch {
-    pub judgement: Judgement,
+    pub classification: Classification,
     /// `None` if its output goes to a pane.
     pub terminal: Option<TerminalUse>,
     /// What it leaves behind in the cluster.
@@ -25,14 +26,14 @@ pub(crate) struct Launch {
 impl Launch {
     /// Creates the launch of a command of the user's. It gets the terminal if it needs one, or if that
     /// is forced.
-    pub(crate) fn new(judgement: Judgement, force_terminal: bool) -> Self {
+    pub(crate) fn new(classification: Classification, force_terminal: bool) -> Self {
         let terminal = if force_terminal {
-            Some(forced_terminal_use(&judgement))
+            Some(forced_terminal_use(&classification))
         } else {
-            terminal_use(&judgement.line)
+            terminal_use(&classification.line)
         };
         Self {
-            judgement: guard_shell(judgement, terminal),
+            classification: guard_shell(classification, terminal),
             terminal,
             leftover: None,
             container: None,
@@ -43,7 +44,7 @@ impl Launch {
 
     /// Returns the name of the program.
     pub(super) fn program(&self) -> &str {
-        let mut words = self.judgement.line.split_whitespace();
+        let mut words = self.classification.line.split_whitespace();
         // the value of a variable may be a secret
         words.find(|word| !word.contains('=')).unwrap_or_default()
     }

@@ -169,11 +169,11 @@ fn ask(app: &mut App, run: PlaybookRun, is_check: bool) {
         return;
     }
     let playbook = PlaybookCommand { run, is_check };
-    let judgement = playbook.judgement();
-    let line = judgement.line.clone();
+    let classification = playbook.classification();
+    let line = classification.line.clone();
     app.interactive.launches = vec![Launch {
         playbook: Some(Box::new(playbook)),
-        ..Launch::new(judgement, false)
+        ..Launch::new(classification, false)
     }];
     command::ask(app, &line);
 }

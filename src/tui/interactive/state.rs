@@ -32,7 +32,8 @@ pub(crate) struct Interactive {
 impl Interactive {
     /// Makes `line` the command that is passing the gate. An unknown line counts as typed.
     pub(crate) fn select(&mut self, line: &str, registry: &Registry) -> &Launch {
-        self.launches.retain(|launch| launch.judgement.line == line);
+        self.launches
+            .retain(|launch| launch.classification.line == line);
         if self.launches.is_empty() {
             let typed = Launch::new(judge_line(line, registry), false);
             self.launches.push(typed);

@@ -11,7 +11,7 @@ use crate::{
     domain::{AppResource, Deployed, ObjectRef, Text, edit},
     gate::{
         OperationPlan, Settled, SyncOptions, Tier,
-        command::Judgement,
+        command::Classification,
         operation::{Operation, silence::SilenceDraft},
     },
     gitops::ManifestFile,
@@ -47,7 +47,7 @@ pub(crate) enum Modal {
     /// The dry run is in progress.
     Waiting(Box<DryRunWait>),
     /// The plan of a typed push is awaited, under this ID.
-    PlanningPush(u64, Box<Judgement>),
+    PlanningPush(u64, Box<Classification>),
     /// A change that is sent if its second plan agrees.
     Replanning(Box<ConfirmDialog>),
     /// The confirmation of any change.

@@ -225,7 +225,7 @@ fn choices(app: &App, form: &WhatIf, room: usize) -> Line<'static> {
     let mut spans = vec![Span::styled(" pods", theme.dim())];
     let mut has_vm_label = false;
     for size in sizes(&app.profile) {
-        if size.machine && !has_vm_label {
+        if size.is_vm && !has_vm_label {
             spans.push(Span::styled("    VMs", theme.dim()));
             has_vm_label = true;
         }
@@ -248,7 +248,7 @@ fn choices(app: &App, form: &WhatIf, room: usize) -> Line<'static> {
 
 fn amounts(size: &Footprint) -> String {
     let memory = bytes(size.memory.value().unsigned_abs());
-    let unit = if size.machine { "vCPU" } else { "CPU" };
+    let unit = if size.is_vm { "vCPU" } else { "CPU" };
     format!("{} {unit}, {memory}", size.cpu)
 }
 

@@ -30,7 +30,7 @@ pub(crate) fn selected_action(app: &App) -> Option<Time> {
         return None;
     };
     let change = table.change()?;
-    (change.kind == ChangeKind::Deed).then_some(change.at)
+    (change.kind == ChangeKind::Action).then_some(change.at)
 }
 
 /// Reads the record of the change that started at the given time, or all records.

@@ -15,7 +15,7 @@ use super::{
 };
 use crate::{
     domain::{Freshness, Kind},
-    insight::policy::{Finding, Judgement, Severity},
+    insight::policy::{Evaluation, Finding, Severity},
     text::fit,
 };
 use state::{PolicyInput, PolicyResult};
@@ -74,13 +74,13 @@ pub(super) fn recheck(app: &mut App) {
 }
 
 /// Stores the findings if they match the pending request.
-pub(super) fn on_checked(app: &mut App, judgement: Judgement, namespace: Option<&str>) {
+pub(super) fn on_checked(app: &mut App, evaluation: Evaluation, namespace: Option<&str>) {
     let pending = app
         .running_policy_check
         .take_if(|input| input.namespace.as_deref() == namespace);
     let Some(input) = pending else { return };
-    let gaps = judgement.gaps();
-    let findings: Vec<_> = judgement.findings.into_iter().map(Arc::new).collect();
+    let gaps = evaluation.gaps();
+    let findings: Vec<_> = evaluation.findings.into_iter().map(Arc::new).collect();
     app.set_findings(PolicyResult {
         groups: groups::FindingGroup::all(&findings),
         findings,

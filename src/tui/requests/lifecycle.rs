@@ -35,9 +35,9 @@ pub(super) fn open(app: &mut App, id: u64) {
         ResolvedChange::Operation(action, object) => {
             request_action(app, ActionRequest::new(action, vec![object]))
         }
-        ResolvedChange::Command(judgement) => {
-            let line = judgement.line.clone();
-            app.interactive.launches = vec![Launch::new(judgement, false)];
+        ResolvedChange::Command(classification) => {
+            let line = classification.line.clone();
+            app.interactive.launches = vec![Launch::new(classification, false)];
             command::ask(app, &line);
         }
         ResolvedChange::Fix(wanted) => {

@@ -102,8 +102,8 @@ pub(super) fn selected_row(app: &App) -> Option<ObjectRef> {
 fn for_command(app: &App, line: &str) -> Option<String> {
     let (word, rest) = line.split_once(' ').unwrap_or((line, ""));
     if runs_program(app, word, rest) {
-        let judgement = judge_line(line.trim_start_matches('!').trim(), &app.registry);
-        if runs_freely(&judgement) {
+        let classification = judge_line(line.trim_start_matches('!').trim(), &app.registry);
+        if runs_freely(&classification) {
             return context(app);
         }
         return cluster(app).or_else(|| all_lists(app, is_proxmox));

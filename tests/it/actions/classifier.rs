@@ -39,12 +39,12 @@ fn assert_verdicts(table: &str, registry: &Registry) {
         let (expected, command) = line.split_once('\t').unwrap();
         // ␤ stands for a newline inside the command.
         let command = command.replace('␤', "\n");
-        let judgement = judge_line(&command, registry);
-        let actual = judgement.verdict.as_str();
+        let classification = judge_line(&command, registry);
+        let actual = classification.verdict.as_str();
         if actual != expected {
             mismatches.push(format!(
                 "{command}: got {actual}, expected {expected} ({}; {})",
-                judgement.why, judgement.matched
+                classification.why, classification.matched
             ));
         }
     }
@@ -425,10 +425,10 @@ fn no_approval_covers_publishing_a_file_or_a_dry_run_that_may_write() {
             "oc may ignore `--dry-run=server` here",
         ),
     ] {
-        let judgement = judge_line(line, &registry);
+        let classification = judge_line(line, &registry);
         assert!(
-            judgement.verdict == Verdict::Ask && judgement.why.contains(reason),
-            "{judgement:?}"
+            classification.verdict == Verdict::Ask && classification.why.contains(reason),
+            "{classification:?}"
         );
     }
     assert_verdicts(

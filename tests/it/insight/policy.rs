@@ -8,7 +8,7 @@ use std::{
 
 use redbutton::internal::{
     config,
-    insight::policy::{Catalogue, Extras, Finding, Judgement, Question, Suppression, judge},
+    insight::policy::{Catalogue, Evaluation, Extras, Finding, Question, Suppression, judge},
     sources::dump,
 };
 use serde_json::{Value, json};
@@ -76,7 +76,7 @@ fn write(lab: &[Value], folder: &Path) {
     }
 }
 
-fn evaluate(lab: &[Value], suppressions: &[Suppression]) -> Judgement {
+fn evaluate(lab: &[Value], suppressions: &[Suppression]) -> Evaluation {
     let folder = tempfile::tempdir().unwrap();
     write(lab, folder.path());
     let read = dump::read(folder.path()).unwrap();
@@ -137,8 +137,8 @@ fn each_rule_reports_violations_and_accepts_boundary_cases() {
         for (location, value) in changes {
             change(&mut lab, location, value);
         }
-        let judgement = evaluate(&lab, &[]);
-        let new = judgement
+        let evaluation = evaluate(&lab, &[]);
+        let new = evaluation
             .findings
             .iter()
             .filter(|finding| !baseline.contains(&summarize(finding)));

@@ -14,7 +14,7 @@ use serde_json::json;
 fn action(at: Time, object: ObjectRef) -> TimedChange {
     TimedChange {
         at,
-        kind: ChangeKind::Deed,
+        kind: ChangeKind::Action,
         object,
         what: "oc rollout restart by anna (stuck): done".into(),
     }
@@ -60,7 +60,7 @@ fn action_appears_only_in_timelines_that_include_its_object() {
     let count_actions = |subject: Option<&ObjectRef>| {
         timeline(&dump.inventory, subject, &actions)
             .into_iter()
-            .filter(|change| change.kind == ChangeKind::Deed)
+            .filter(|change| change.kind == ChangeKind::Action)
             .count()
     };
     assert_eq!(count_actions(Some(&object)), 1);

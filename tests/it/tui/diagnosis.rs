@@ -105,7 +105,7 @@ fn timeline_shows_new_actions_without_an_inventory_change() {
     assert!(!drawn(&mut app, 120, 40).contains("oc scale"));
     let action = TimedChange {
         at: now(),
-        kind: ChangeKind::Deed,
+        kind: ChangeKind::Action,
         object: ObjectRef::new("StatefulSet", "keycloak", "keycloak-db"),
         what: "oc scale sts/keycloak-db by anna: done".into(),
     };

@@ -10,7 +10,7 @@ use proptest::prelude::*;
 use redbutton::internal::{
     config::profile,
     domain::{Object, Pod, Time},
-    insight::policy::{Extras, Judgement, Question, judge},
+    insight::policy::{Evaluation, Extras, Question, judge},
     inventory::{ObjectChange, SourceId, SourceState, SourceStatus, Update},
     tui::{Event, Job},
 };
@@ -51,7 +51,7 @@ fn every_pane_at_three_sizes() {
     }
 }
 
-fn findings() -> Judgement {
+fn findings() -> Evaluation {
     judge(&Question {
         inventory: &dump().inventory,
         extras: &Extras::default(),

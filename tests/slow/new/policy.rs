@@ -15,13 +15,13 @@ fn assert_no_findings(case: &Case) {
         "policy --dump . -o json --profile {}",
         case.profile
     ));
-    let judgement: Value = serde_json::from_str(&stdout)
+    let evaluation: Value = serde_json::from_str(&stdout)
         .unwrap_or_else(|err| panic!("{}: {err}: {stderr}", case.line));
     assert!(!case.manifests.contains("kind: Secret\n"), "{}", case.line);
     let is_fuse_sidecar = |finding: &&Value| {
         case.is_media() && finding["id"] == "privileged-container" && finding["severity"] == "low"
     };
-    let findings = judgement["findings"].as_array().unwrap().iter();
+    let findings = evaluation["findings"].as_array().unwrap().iter();
     let findings: Vec<_> = findings
         .filter(|finding| !is_fuse_sidecar(finding))
         .collect();

@@ -69,7 +69,7 @@ pub(super) fn loss(forecast: &Forecast) -> Value {
     let stranded = loss.stranded.iter().map(|stranded| {
         json!({
             "namespace": &*stranded.pod.namespace, "pod": &*stranded.pod.name,
-            "machine": stranded.machine, "why": stranded.why.to_string(),
+            "machine": stranded.is_vm, "why": stranded.why.to_string(),
         })
     });
     let moves = loss

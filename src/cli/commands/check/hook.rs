@@ -211,9 +211,9 @@ async fn confirm_loss(
             &"a push that can delete a PVC or data needs a confirmation, but there is no terminal",
         ));
     }
-    let judgement = judge_line(line, &Registry::parse("git push*"));
+    let classification = judge_line(line, &Registry::parse("git push*"));
     let command = |losses| TypedCommand {
-        judgement: judgement.clone(),
+        classification: classification.clone(),
         assessment: Assessment::of_syncs(losses).with_rules(&rules),
     };
     let mut unsaved = losses.unsaved_pvcs();

@@ -71,7 +71,7 @@ async fn findings(
     let tool = tools.find(|tool| subprocess::is_installed(tool));
     let tool = tool.ok_or("neither oc nor kubectl is installed (not found in PATH)")?;
     let command = TypedCommand {
-        judgement: judge_inspection(&inspection.command(tool)),
+        classification: judge_inspection(&inspection.command(tool)),
         assessment: Assessment::unknown(),
     };
     let change = command.into_change(&inventory.identity.context, None, DryRun::None);

@@ -11,7 +11,7 @@ use crate::{
     context::Ctx,
     domain::join_truncated,
     gitops::CacheMode,
-    insight::policy::{Judgement, Severity, Unjudged},
+    insight::policy::{Evaluation, Severity, Unjudged},
     investigation::policy::evaluate_with_repo,
     output::{exit::Exit, print::say},
     snapshot::{gather_with_charts, manifests::Located, policy::evaluate_manifests},
@@ -70,7 +70,7 @@ pub(crate) async fn run(args: &PolicyArgs, ctx: &Ctx) -> Exit {
             let evaluating = evaluate_with_repo(ctx, inventory, reader, namespace, repo, now);
             let what = "Kubernetes (roles, ConfigMaps and the names of Secrets)";
             Located {
-                judgement: snapshot.wait_line().during(what, evaluating).await,
+                evaluation: snapshot.wait_line().during(what, evaluating).await,
                 sources: Vec::new(),
             }
         }
@@ -112,15 +112,15 @@ pub(crate) async fn run(args: &PolicyArgs, ctx: &Ctx) -> Exit {
             }
         }
     }
-    snapshot.exit(exit(&located.judgement))
+    snapshot.exit(exit(&located.evaluation))
 }
 
 /// Returns the exit code. Low-severity findings count as healthy; a rule that could not be checked
 /// outranks any finding below critical, unless it needs a cluster and the input is a checkout.
-fn exit(judgement: &Judgement) -> Exit {
-    match judgement.worst() {
+fn exit(evaluation: &Evaluation) -> Exit {
+    match evaluation.worst() {
         Some(Severity::Critical) => Exit::Critical,
-        _ if !judgement.not_judged.iter().all(Unjudged::needs_cluster) => Exit::Unreadable,
+        _ if !evaluation.not_judged.iter().all(Unjudged::needs_cluster) => Exit::Unreadable,
         Some(Severity::High | Severity::Medium) => Exit::Warnings,
         Some(Severity::Low) | None => Exit::Healthy,
     }

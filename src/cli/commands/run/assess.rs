@@ -10,7 +10,7 @@ use crate::{
     context::{Ctx, subprocess::resolve_context},
     gate::{
         Change, DryRun, ImpactLevel, ImpactLine, OperationPlan, Refusal, Rules, Stop,
-        command::{Assessment, Judgement, TypedCommand},
+        command::{Assessment, Classification, TypedCommand},
     },
     inventory::{Inventory, NO_CLUSTER},
     output::print::complain,
@@ -31,10 +31,11 @@ pub(super) enum AssessError {
 }
 
 /// Whether the cluster is read for a command: it has a plan, can reach data, or may stop a pod there.
-pub(super) fn reads_cluster(ctx: &Ctx, judgement: &Judgement) -> bool {
+pub(super) fn reads_cluster(ctx: &Ctx, classification: &Classification) -> bool {
     let has_cluster =
         || ctx.globals.dump.is_some() || matches!(resolve_context(ctx, None), Ok(Some(_)));
-    Assessment::reads_cluster(judgement) || (Assessment::may_stop_pods(judgement) && has_cluster())
+    Assessment::reads_cluster(classification)
+        || (Assessment::may_stop_pods(classification) && has_cluster())
 }
 
 /// Computes the impact.
@@ -44,12 +45,12 @@ pub(super) fn reads_cluster(ctx: &Ctx, judgement: &Judgement) -> bool {
 pub(super) async fn assess(
     ctx: &Ctx,
     rules: &Rules,
-    judgement: &Judgement,
+    classification: &Classification,
 ) -> Result<(Change<TypedCommand>, Option<Snapshot>), AssessError> {
-    let reads_cluster = reads_cluster(ctx, judgement);
+    let reads_cluster = reads_cluster(ctx, classification);
     let mut snapshot = if reads_cluster {
         complain!("redbutton: reading the cluster to assess the impact …");
-        if Assessment::reads_cluster(judgement) {
+        if Assessment::reads_cluster(classification) {
             gather(ctx).await.ok()
         } else {
             gather_cluster(ctx).await.ok()
@@ -58,7 +59,7 @@ pub(super) async fn assess(
         None
     };
     if let Some(snapshot) = &mut snapshot {
-        complete(ctx, snapshot, judgement).await?;
+        complete(ctx, snapshot, classification).await?;
     }
     let mut nothing = Inventory::new();
     if reads_cluster && snapshot.is_none() {
@@ -66,11 +67,12 @@ pub(super) async fn assess(
     }
     let inventory = snapshot.as_ref().map_or(&nothing, |read| &read.inventory);
     let reader = snapshot.as_ref().and_then(|read| read.reader());
-    let found = assess_command(ctx, reader, inventory, judgement, ctx.now()).await;
+    let found = assess_command(ctx, reader, inventory, classification, ctx.now()).await;
     if let Some(refusal @ Refusal::Elsewhere(..)) = found.refusal() {
         return Err(refusal.clone().into());
     }
-    let is_final = !found.needs(judgement).confirmation && !found.depends_on_preflight(judgement);
+    let is_final =
+        !found.needs(classification).confirmation && !found.depends_on_preflight(classification);
     let reaches_data = found.data().reaches_data();
     let mut git_ways = Vec::new();
     let assessment = match (found, &snapshot) {
@@ -87,7 +89,7 @@ pub(super) async fn assess(
         (Assessment::Planned(_), _) => Assessment::unknown(),
         (unplanned, _) => unplanned.with_rules(rules),
     };
-    let mut change = change_of(ctx, judgement, assessment);
+    let mut change = change_of(ctx, classification, assessment);
     change.complete_git_ways(git_ways);
     if reads_cluster && snapshot.is_none() {
         let text = "the cluster could not be read, so the impact is not known";
@@ -115,12 +117,12 @@ pub(super) fn unread_notes(inventory: &Inventory) -> Vec<ImpactLine> {
 /// Describes a command for the gate.
 pub(super) fn change_of(
     ctx: &Ctx,
-    judgement: &Judgement,
+    classification: &Classification,
     assessment: Assessment,
 ) -> Change<TypedCommand> {
     let context = ctx.globals.context.as_deref().unwrap_or_default();
     let command = TypedCommand {
-        judgement: judgement.clone(),
+        classification: classification.clone(),
         assessment,
     };
     command.into_change(context, None, DryRun::None)
@@ -160,11 +162,11 @@ async fn refreshed(
 pub(super) async fn complete(
     ctx: &Ctx,
     snapshot: &mut Snapshot,
-    judgement: &Judgement,
+    classification: &Classification,
 ) -> Result<(), FreshReadError> {
     let inventory = &snapshot.inventory;
-    let assessment = Assessment::of(judgement, inventory, &ctx.profile, snapshot.now);
-    let mut basis = assessment.basis(judgement, inventory);
+    let assessment = Assessment::of(classification, inventory, &ctx.profile, snapshot.now);
+    let mut basis = assessment.basis(classification, inventory);
     basis.lists.retain(|(kind, _)| !inventory.is_listed(kind));
     basis.objects.clear();
     replan::refresh(ctx, snapshot.reader(), &mut snapshot.inventory, basis)

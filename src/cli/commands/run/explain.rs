@@ -10,7 +10,7 @@ use crate::{
     context::Ctx,
     gate::{
         Exposure, ImpactLevel, ImpactLine, KeepOffer, Refusal,
-        command::{Assessment, BrokenRule, Judgement, Verdict, plan_command},
+        command::{Assessment, BrokenRule, Classification, Verdict, plan_command},
         outside_the_gate,
     },
     insight::volumes::backup::BackupStatus,
@@ -56,7 +56,7 @@ struct Volume {
 #[derive(Serialize)]
 struct Explanation<'a> {
     #[serde(flatten)]
-    judgement: &'a Judgement,
+    classification: &'a Classification,
     #[serde(flatten)]
     impact: Option<&'a Impact>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -73,19 +73,19 @@ fn as_recorded<S: serde::Serializer>(
 impl Impact {
     /// Reads the cluster or dump, if the impact depends on it. The exit code says whether that
     /// succeeded; only a command without a plan may do without a cluster.
-    pub(super) async fn read(ctx: &Ctx, judgement: &Judgement) -> (Self, Exit) {
+    pub(super) async fn read(ctx: &Ctx, classification: &Classification) -> (Self, Exit) {
         let empty = Inventory::new();
-        if !super::assess::reads_cluster(ctx, judgement) {
-            let assessment = Assessment::of(judgement, &empty, &ctx.profile, ctx.now());
-            return (Self::of(judgement, &assessment, true), Exit::Healthy);
+        if !super::assess::reads_cluster(ctx, classification) {
+            let assessment = Assessment::of(classification, &empty, &ctx.profile, ctx.now());
+            return (Self::of(classification, &assessment, true), Exit::Healthy);
         }
-        let has_plan = plan_command(judgement, &empty, &ctx.profile, ctx.now()).is_some();
+        let has_plan = plan_command(classification, &empty, &ctx.profile, ctx.now()).is_some();
         let mut read = gather(ctx).await;
         let mut failure = None;
         if let Ok(snapshot) = &mut read
             && snapshot.inventory.read_record().is_complete()
         {
-            failure = super::assess::complete(ctx, snapshot, judgement)
+            failure = super::assess::complete(ctx, snapshot, classification)
                 .await
                 .err();
         }
@@ -101,9 +101,9 @@ impl Impact {
         if let Some(namespace) = &ctx.globals.namespace {
             Arc::make_mut(&mut inventory.identity).namespace = namespace.as_str().into();
         }
-        let assessment = assess_command(ctx, reader.clone(), &inventory, judgement, now).await;
+        let assessment = assess_command(ctx, reader.clone(), &inventory, classification, now).await;
         let is_read = exit == Exit::Healthy;
-        let mut impact = Self::of(judgement, &assessment, is_read);
+        let mut impact = Self::of(classification, &assessment, is_read);
         let data = assessment.data();
         let has_new = data
             .all_pvcs()
@@ -111,8 +111,8 @@ impl Impact {
         // Whoever asks may run the command in another way, so only the confirmation counts on the gate.
         if has_new || data.keeping.is_relied_on {
             let outside = outside_the_gate(&inventory);
-            let assessment = assess_command(ctx, reader, &outside, judgement, now).await;
-            let direct = Self::of(judgement, &assessment, is_read);
+            let assessment = assess_command(ctx, reader, &outside, classification, now).await;
+            let direct = Self::of(classification, &assessment, is_read);
             (impact.lines, impact.volumes) = (direct.lines, direct.volumes);
         }
         if has_new {
@@ -130,9 +130,10 @@ impl Impact {
         (impact, if counts { exit } else { Exit::Healthy })
     }
 
-    fn of(judgement: &Judgement, assessment: &Assessment, is_read: bool) -> Self {
+    fn of(classification: &Classification, assessment: &Assessment, is_read: bool) -> Self {
         let mut lines = assessment.impact().to_vec();
-        let is_harmless = judgement.verdict == Verdict::Allowed && !judgement.is_recorded();
+        let is_harmless =
+            classification.verdict == Verdict::Allowed && !classification.is_recorded();
         let unknown = |text: &str| Some(ImpactLine::new(ImpactLevel::Unknown, text));
         let note = match assessment.refusal() {
             Some(Refusal::Gone(_) | Refusal::Unseen(_)) if !is_read => {
@@ -150,7 +151,7 @@ impl Impact {
         };
         lines.extend(note);
         let data = assessment.data();
-        let needs = assessment.needs(judgement);
+        let needs = assessment.needs(classification);
         let volumes = data.all_pvcs().map(|deleted| Volume {
             pvc: deleted.pvc.to_string(),
             backup: deleted.backup.status,
@@ -171,12 +172,12 @@ impl Impact {
 
 /// Prints the explanation as JSON.
 pub(super) fn print_json(
-    judgement: &Judgement,
+    classification: &Classification,
     impact: Option<&Impact>,
     broken_rules: Vec<BrokenRule<'_>>,
 ) {
     let explanation = Explanation {
-        judgement,
+        classification,
         impact,
         broken_rules,
     };
@@ -188,14 +189,14 @@ pub(super) fn print_json(
 
 /// Prints the explanation as text.
 pub(super) fn print_text(
-    judgement: &Judgement,
+    classification: &Classification,
     impact: Option<&Impact>,
     broken_rules: &[BrokenRule<'_>],
 ) {
-    let verdict = judgement.verdict.as_str();
-    let tier = judgement.tier.as_str();
-    say!("{verdict} ({tier}): {}", clean(&judgement.why));
-    for part in &judgement.parts {
+    let verdict = classification.verdict.as_str();
+    let tier = classification.tier.as_str();
+    say!("{verdict} ({tier}): {}", clean(&classification.why));
+    for part in &classification.parts {
         let verdict = part.verdict.as_str();
         let tier = part.tier.as_str();
         say!(
@@ -205,11 +206,11 @@ pub(super) fn print_text(
         );
     }
     for line in broken_rules.iter().flat_map(BrokenRule::lines) {
-        say!("{} {}", marker(line.weight), clean(&line.text));
+        say!("{} {}", marker(line.level), clean(&line.text));
     }
     let Some(impact) = impact else { return };
     for line in &impact.lines {
-        say!("{} {}", marker(line.weight), clean(&line.text));
+        say!("{} {}", marker(line.level), clean(&line.text));
     }
     if impact.override_required {
         say!("Confirming needs the typed override: not all data has a proven backup.");
@@ -220,8 +221,8 @@ pub(super) fn print_text(
 }
 
 /// Returns the prefix of an impact line.
-const fn marker(weight: ImpactLevel) -> &'static str {
-    match weight {
+const fn marker(level: ImpactLevel) -> &'static str {
+    match level {
         ImpactLevel::Loss => "Impact:  ✖",
         ImpactLevel::Caution => "Impact:  ▲",
         ImpactLevel::Plain => "Impact:  ·",

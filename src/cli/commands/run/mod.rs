@@ -15,8 +15,8 @@ use crate::{
     gate::{
         ImpactLevel, KeepOffer, NotStarted, OperationPlan, Rules, Tier,
         command::{
-            Assessment, BrokenRule, ClearedCommand, Judgement, Verdict, broken_rules, guard_shell,
-            is_asked, judge_line, judge_words, runs_freely, terminal_use,
+            Assessment, BrokenRule, Classification, ClearedCommand, Verdict, broken_rules,
+            guard_shell, is_asked, judge_line, judge_words, runs_freely, terminal_use,
         },
     },
     journal::Registry,
@@ -69,13 +69,13 @@ enum Form {
 }
 
 /// Classifies the typed command.
-fn judge(words: &[String], registry: &Registry) -> Judgement {
-    let judgement = match words {
+fn judge(words: &[String], registry: &Registry) -> Classification {
+    let classification = match words {
         [line] if line.contains(char::is_whitespace) => judge_line(line, registry),
         words => judge_words(words, registry),
     };
-    let terminal = terminal_use(&judgement.line);
-    guard_shell(judgement, terminal)
+    let terminal = terminal_use(&classification.line);
+    guard_shell(classification, terminal)
 }
 
 /// Runs the command.
@@ -84,9 +84,9 @@ pub(crate) async fn run(args: &RunArgs, ctx: &Ctx) -> Exit {
         Ok(registry) => registry,
         Err(exit) => return exit,
     };
-    let judgement = judge(&args.words, &registry);
+    let classification = judge(&args.words, &registry);
     if args.explain {
-        return explain(args, ctx, &judgement).await;
+        return explain(args, ctx, &classification).await;
     }
     let kubeconfig = match subprocess::resolve_context(ctx, None) {
         Ok(kubeconfig) => kubeconfig,
@@ -101,7 +101,7 @@ pub(crate) async fn run(args: &RunArgs, ctx: &Ctx) -> Exit {
     ctx.globals.context = kubeconfig
         .as_ref()
         .map(|kubeconfig| kubeconfig.context.clone());
-    match authorize(args, &ctx, &judgement).await {
+    match authorize(args, &ctx, &classification).await {
         Ok(cleared) => execute(&ctx, kubeconfig.as_ref(), cleared).await,
         Err(exit) => exit,
     }
@@ -114,12 +114,13 @@ pub(crate) async fn run(args: &RunArgs, ctx: &Ctx) -> Exit {
 async fn authorize(
     args: &RunArgs,
     ctx: &Ctx,
-    judgement: &Judgement,
+    classification: &Classification,
 ) -> Result<ClearedCommand, Exit> {
-    let line = &judgement.line;
-    let reason = &judgement.why;
+    let line = &classification.line;
+    let reason = &classification.why;
     let context = ctx.globals.context.as_deref().unwrap_or_default();
-    let is_read_only = judgement.verdict == Verdict::Allowed && judgement.tier == Tier::Observe;
+    let is_read_only =
+        classification.verdict == Verdict::Allowed && classification.tier == Tier::Observe;
     let broken = broken_rules(line, &ctx.profile.command_rules);
     // a dialog names them; these are the cases without one
     let name_rules = || {
@@ -132,15 +133,16 @@ async fn authorize(
         name_rules();
         return Err(Exit::Critical);
     }
-    if is_asked(judgement) {
-        check_can_ask(judgement, reason_to_ask(judgement)).inspect_err(|_| name_rules())?;
+    if is_asked(classification) {
+        check_can_ask(classification, reason_to_ask(classification))
+            .inspect_err(|_| name_rules())?;
     }
-    if !runs_freely(judgement) {
+    if !runs_freely(classification) {
         check_journal(ctx)?;
     }
-    let is_routine = !is_asked(judgement)
-        && judgement.tier <= Tier::Nudge
-        && !Assessment::may_reach_data(judgement);
+    let is_routine = !is_asked(classification)
+        && classification.tier <= Tier::Nudge
+        && !Assessment::may_reach_data(classification);
     let rules = if is_routine {
         Rules::default()
     } else {
@@ -148,11 +150,11 @@ async fn authorize(
     };
     let (mut change, snapshot) = if is_routine {
         (
-            assess::change_of(ctx, judgement, Assessment::unknown()),
+            assess::change_of(ctx, classification, Assessment::unknown()),
             None,
         )
     } else {
-        assess::assess(ctx, &rules, judgement)
+        assess::assess(ctx, &rules, classification)
             .await
             .map_err(|err| match err {
                 assess::AssessError::Unread(_) => not_run(&err, Exit::Unreadable),
@@ -165,7 +167,7 @@ async fn authorize(
         }
         let needs = change.needs().clone();
         if needs.confirmation {
-            check_can_ask(judgement, &why_asked(&change.work().assessment))
+            check_can_ask(classification, &why_asked(&change.work().assessment))
                 .inspect_err(|_| name_rules())?;
             confirm::print(change.summary());
         } else {
@@ -179,7 +181,7 @@ async fn authorize(
                 .push()
                 .iter()
                 .flat_map(|push| &push.impact)
-                .filter(|line| line.weight > ImpactLevel::Plain)
+                .filter(|line| line.level > ImpactLevel::Plain)
             {
                 complain!("redbutton: {}", clean(&line.text));
             }
@@ -190,7 +192,7 @@ async fn authorize(
         match reviewed.map_err(|err| not_run(&err, err.exit()))? {
             Reviewed::Confirmed(authorized) => break (*authorized, needs),
             Reviewed::Superseded(current) => {
-                change = assess::change_of(ctx, judgement, current.assessment)
+                change = assess::change_of(ctx, classification, current.assessment)
             }
         }
     };
@@ -210,11 +212,11 @@ async fn authorize(
 }
 
 /// Says why a line needs a confirmation, whatever is in the cluster.
-fn reason_to_ask(judgement: &Judgement) -> &str {
-    if judgement.verdict == Verdict::Allowed {
+fn reason_to_ask(classification: &Classification) -> &str {
+    if classification.verdict == Verdict::Allowed {
         "a shell interprets it, so what runs may differ from what is approved"
     } else {
-        &judgement.why
+        &classification.why
     }
 }
 
@@ -255,15 +257,15 @@ fn check_journal(ctx: &Ctx) -> Result<(), Exit> {
 }
 
 /// Checks that there is a terminal to ask on, and a program to run afterwards.
-fn check_can_ask(judgement: &Judgement, reason: &str) -> Result<(), Exit> {
-    let line = &judgement.line;
+fn check_can_ask(classification: &Classification, reason: &str) -> Result<(), Exit> {
+    let line = &classification.line;
     if !at_terminal() {
         complain!(
             "redbutton: {line} needs confirmation, but there is no terminal to prompt on ({reason})"
         );
         return Err(Exit::Critical);
     }
-    if !judgement.shell
+    if !classification.shell
         && let Some(err) = subprocess::missing(line)
     {
         complain!("redbutton: {err}; nothing was run");
@@ -272,26 +274,26 @@ fn check_can_ask(judgement: &Judgement, reason: &str) -> Result<(), Exit> {
     Ok(())
 }
 
-async fn explain(args: &RunArgs, ctx: &Ctx, judgement: &Judgement) -> Exit {
+async fn explain(args: &RunArgs, ctx: &Ctx, classification: &Classification) -> Exit {
     let (impact, exit) = if args.impact {
-        let (impact, exit) = Impact::read(ctx, judgement).await;
+        let (impact, exit) = Impact::read(ctx, classification).await;
         (Some(impact), exit)
     } else {
         (None, Exit::Healthy)
     };
-    let mut judgement = judgement.clone();
-    if is_asked(&judgement) {
-        judgement.why = reason_to_ask(&judgement).into();
-        judgement.verdict = judgement.verdict.max(Verdict::Ask);
+    let mut classification = classification.clone();
+    if is_asked(&classification) {
+        classification.why = reason_to_ask(&classification).into();
+        classification.verdict = classification.verdict.max(Verdict::Ask);
     } else if let Some(reason) = impact.as_ref().and_then(|impact| impact.why_asked.clone()) {
-        judgement.verdict = Verdict::Ask;
-        judgement.why = reason;
+        classification.verdict = Verdict::Ask;
+        classification.why = reason;
     }
-    let judgement = &judgement;
-    let broken = broken_rules(&judgement.line, &ctx.profile.command_rules);
+    let classification = &classification;
+    let broken = broken_rules(&classification.line, &ctx.profile.command_rules);
     match args.output {
-        Form::Json => print_json(judgement, impact.as_ref(), broken),
-        Form::Text => print_text(judgement, impact.as_ref(), &broken),
+        Form::Json => print_json(classification, impact.as_ref(), broken),
+        Form::Text => print_text(classification, impact.as_ref(), &broken),
     }
     exit
 }

@@ -99,14 +99,14 @@ fn propose(input: &FixInput<'_>, diagnosis: &Conclusion, cause: &Cause) -> Resul
             "OpenShift manages {object} and reverts changes to it"
         ));
     }
-    let case = DiagnosisInput {
+    let diagnosis_input = DiagnosisInput {
         inventory: input.inventory,
         logs: &LogBook::new(),
         runbooks: input.runbooks,
         profile: input.profile,
         now: input.now,
     };
-    let review = Review::new(case, diagnosis, cause);
+    let review = Review::new(diagnosis_input, diagnosis, cause);
     let declared = input.runbooks.edits(&cause.runbook);
     if !declared.is_empty() {
         return declared::propose(input, &review, cause, declared);

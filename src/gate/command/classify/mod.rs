@@ -27,7 +27,7 @@ use super::{
     Line, Simple, Word,
     catalog::keywords,
     lex, pipeline,
-    verdict::{Judgement, Part, Verdict, needs_confirmation, part},
+    verdict::{Classification, Part, Verdict, needs_confirmation, part},
     words::{base_name, joined, strip_syntax},
 };
 use crate::{gate::Tier, journal::Registry};
@@ -38,19 +38,19 @@ const MAX_DEPTH: usize = 8;
 
 /// Classifies a shell line.
 #[must_use]
-pub fn judge_line(text: &str, registry: &Registry) -> Judgement {
+pub fn judge_line(text: &str, registry: &Registry) -> Classification {
     let line = lex(text);
     let mut classifier = Classifier::new(registry);
     classifier.classify_line(&line);
-    Judgement {
+    Classification {
         only_pipes: pipeline(text).is_some(),
-        ..Judgement::from_parts(text.into(), classifier.parts, line.shell || line.pipes > 0)
+        ..Classification::from_parts(text.into(), classifier.parts, line.shell || line.pipes > 0)
     }
 }
 
 /// Classifies one command, given as its arguments.
 #[must_use]
-pub fn judge_words(words: &[String], registry: &Registry) -> Judgement {
+pub fn judge_words(words: &[String], registry: &Registry) -> Classification {
     let quoted = |word: &String| Word {
         quoted: true,
         ..Word::plain(word)
@@ -63,7 +63,7 @@ pub fn judge_words(words: &[String], registry: &Registry) -> Judgement {
     classifier.classify_command(&simple);
     let plain = || words.join(" ");
     let line = shlex::try_join(words.iter().map(String::as_str));
-    Judgement::from_parts(line.unwrap_or_else(|_| plain()), classifier.parts, false)
+    Classification::from_parts(line.unwrap_or_else(|_| plain()), classifier.parts, false)
 }
 
 /// A simple command that may change something, wherever it is nested in its line.
@@ -84,14 +84,14 @@ pub(super) fn changing_commands(text: &str) -> Vec<ChangingCommand> {
 
 /// Classifies a line that a script passes to a shell. The result is never `Allowed`.
 pub(super) fn embedded_shell_line(text: &str, command: &str, reason: &str, matched: &str) -> Part {
-    let judgement = judge_line(text, &Registry::default());
-    if judgement.verdict == Verdict::Destructive {
+    let classification = judge_line(text, &Registry::default());
+    if classification.verdict == Verdict::Destructive {
         part(
             command,
-            judgement.verdict,
-            judgement.tier,
-            judgement.why,
-            judgement.matched,
+            classification.verdict,
+            classification.tier,
+            classification.why,
+            classification.matched,
         )
     } else {
         needs_confirmation(command, reason, matched)

@@ -6,7 +6,7 @@ use super::{Context, Stdin, flags, script, tool_name};
 use crate::gate::{
     Tier,
     command::{
-        Judgement, Part, Simple, Word,
+        Classification, Part, Simple, Word,
         catalog::{catalog, cluster_tool, find_tool, invocation::Call},
         lex,
         words::{after_flags, base_name, strip_syntax, texts},
@@ -153,9 +153,9 @@ impl Statement {
 }
 
 /// The commands of a line, and of a plain `sh -c TEXT` in it.
-pub(super) fn statements(judgement: &Judgement) -> Vec<Statement> {
+pub(super) fn statements(classification: &Classification) -> Vec<Statement> {
     let mut found = Vec::new();
-    add_statements(&mut found, &judgement.line, judgement.shell);
+    add_statements(&mut found, &classification.line, classification.shell);
     found
 }
 

@@ -10,7 +10,7 @@ pub(super) mod script;
 use std::path::PathBuf;
 
 use super::{
-    Judgement, Part, Simple, Verdict, Word,
+    Classification, Part, Simple, Verdict, Word,
     catalog::{catalog, cluster_tool, find_tool, invocation::Call},
     classify::{is_unknown, remote_exec::exec_command, unwrap},
     lex,
@@ -147,9 +147,9 @@ fn tool_name(program: &str) -> &str {
 }
 
 /// Returns the commands of a line that change something, in their order. Nested ones come last.
-pub(super) fn commands(judgement: &Judgement, context: Context<'_>) -> Vec<Command> {
-    let mut parts: Vec<&Part> = judgement.parts.iter().collect();
-    let statements = statements(judgement);
+pub(super) fn commands(classification: &Classification, context: Context<'_>) -> Vec<Command> {
+    let mut parts: Vec<&Part> = classification.parts.iter().collect();
+    let statements = statements(classification);
     let own_parts: Vec<Option<&Part>> = statements
         .iter()
         .map(|statement| take_part(&mut parts, statement))
@@ -224,14 +224,14 @@ impl PodCall {
 }
 
 /// Returns such calls of a line. Those behind `ssh`, `xargs` or a substitution may go to any cluster.
-pub(super) fn pod_calls(judgement: &Judgement, context: Context<'_>) -> Vec<PodCall> {
-    let worst = judgement.parts.iter().max_by_key(|part| part.tier);
+pub(super) fn pod_calls(classification: &Classification, context: Context<'_>) -> Vec<PodCall> {
+    let worst = classification.parts.iter().max_by_key(|part| part.tier);
     let Some(worst) = worst.filter(|part| part.tier > Tier::Observe) else {
         return Vec::new();
     };
-    let statements = statements(judgement);
-    let own_parts = own_parts(judgement, &statements);
-    let substitutions = lex(&judgement.line).nested.into_iter();
+    let statements = statements(classification);
+    let own_parts = own_parts(classification, &statements);
+    let substitutions = lex(&classification.line).nested.into_iter();
     let mut wrappers: Vec<Simple> = substitutions.flat_map(|line| lex(&line).commands).collect();
     let mut calls = Vec::new();
     for (index, statement) in statements.iter().enumerate() {
@@ -269,12 +269,12 @@ pub(super) fn pod_calls(judgement: &Judgement, context: Context<'_>) -> Vec<PodC
 
 /// Returns the calls of cluster clients that are judged by the command which they carry, as `exec` and
 /// `debug` are, without that command.
-pub(super) fn carriers(judgement: &Judgement, context: Context<'_>) -> Vec<Command> {
-    let Some(worst) = judgement.parts.iter().max_by_key(|part| part.tier) else {
+pub(super) fn carriers(classification: &Classification, context: Context<'_>) -> Vec<Command> {
+    let Some(worst) = classification.parts.iter().max_by_key(|part| part.tier) else {
         return Vec::new();
     };
-    let statements = statements(judgement);
-    let own_parts = own_parts(judgement, &statements);
+    let statements = statements(classification);
+    let own_parts = own_parts(classification, &statements);
     let carrier = |(index, statement): (usize, &Statement)| {
         let own = statement.words.split(|word| word.text == "--").next()?;
         let mut command = Command::new(own, worst, context, statement.has_shell)?;
@@ -285,7 +285,7 @@ pub(super) fn carriers(judgement: &Judgement, context: Context<'_>) -> Vec<Comma
 }
 
 /// Returns the calls of `ssh` in a line, each with its host.
-pub(super) fn ssh_calls(judgement: &Judgement) -> Vec<(String, Simple)> {
+pub(super) fn ssh_calls(classification: &Classification) -> Vec<(String, Simple)> {
     let call = |statement: Statement| {
         let start = texts(&statement.words).position(|word| base_name(word) == "ssh")?;
         let words = &statement.words[start..];
@@ -299,16 +299,19 @@ pub(super) fn ssh_calls(judgement: &Judgement) -> Vec<(String, Simple)> {
         };
         Some((host, simple))
     };
-    statements(judgement).into_iter().filter_map(call).collect()
+    statements(classification)
+        .into_iter()
+        .filter_map(call)
+        .collect()
 }
 
 /// Returns the words that may name the hosts on which a line changes something through `ssh`.
-pub(super) fn remote_hosts(judgement: &Judgement) -> Vec<String> {
+pub(super) fn remote_hosts(classification: &Classification) -> Vec<String> {
     let mut hosts = Vec::new();
-    if judgement.tier <= Tier::Nudge {
+    if classification.tier <= Tier::Nudge {
         return hosts;
     }
-    for statement in statements(judgement) {
+    for statement in statements(classification) {
         let words = texts(&statement.words);
         let mut words =
             words.skip_while(|word| !matches!(base_name(word), "ssh" | "autossh" | "mosh"));
@@ -324,8 +327,11 @@ pub(super) fn remote_hosts(judgement: &Judgement) -> Vec<String> {
 }
 
 /// Returns the most severe part of each statement.
-fn own_parts<'j>(judgement: &'j Judgement, statements: &[Statement]) -> Vec<Option<&'j Part>> {
-    let mut parts: Vec<&Part> = judgement.parts.iter().collect();
+fn own_parts<'j>(
+    classification: &'j Classification,
+    statements: &[Statement],
+) -> Vec<Option<&'j Part>> {
+    let mut parts: Vec<&Part> = classification.parts.iter().collect();
     statements
         .iter()
         .map(|statement| take_part(&mut parts, statement))
@@ -349,9 +355,9 @@ fn take_part<'j>(parts: &mut Vec<&'j Part>, statement: &Statement) -> Option<&'j
 }
 
 /// Returns the command of a line that has only one, and that no shell interprets.
-pub(super) fn single(judgement: &Judgement, context: Context<'_>) -> Option<Command> {
-    let [command] = <[Command; 1]>::try_from(commands(judgement, context)).ok()?;
-    (judgement.parts.len() == 1 && command.is_here && !command.is_expanded).then_some(command)
+pub(super) fn single(classification: &Classification, context: Context<'_>) -> Option<Command> {
+    let [command] = <[Command; 1]>::try_from(commands(classification, context)).ok()?;
+    (classification.parts.len() == 1 && command.is_here && !command.is_expanded).then_some(command)
 }
 
 /// Splits a line without shell syntax into the words that are run. A client of the cluster gets `~`

@@ -12,7 +12,7 @@ use crate::{
     gate::{
         Tier,
         command::{
-            Judgement,
+            Classification,
             catalog::invocation::Call,
             classify::unwrap,
             normalize::{Context, PodCall, pod_calls, ssh_calls},
@@ -38,12 +38,12 @@ struct Write<'w> {
 
 pub(super) fn add_files(
     line: &mut Reached,
-    judgement: &Judgement,
+    classification: &Classification,
     inventory: &Inventory,
     context: Context<'_>,
 ) {
-    add_files_of_nodes(line, judgement, inventory);
-    for found in pod_calls(judgement, context) {
+    add_files_of_nodes(line, classification, inventory);
+    for found in pod_calls(classification, context) {
         let Some(call) = found.call.call() else {
             continue;
         };
@@ -75,8 +75,8 @@ pub(super) fn add_files(
 }
 
 /// Any other host has no volume that is known here.
-fn add_files_of_nodes(line: &mut Reached, judgement: &Judgement, inventory: &Inventory) {
-    for (host, command) in ssh_calls(judgement) {
+fn add_files_of_nodes(line: &mut Reached, classification: &Classification, inventory: &Inventory) {
+    for (host, command) in ssh_calls(classification) {
         let mut names = inventory.nodes.iter().map(|node| node.meta.name());
         let Some(node) = names.find(|name| is_host_of(inventory, &host, name)) else {
             continue;

@@ -11,7 +11,7 @@ use crate::{
     gate::{
         Tier,
         command::{
-            Judgement,
+            Classification,
             catalog::{flags::Flag, invocation::Call},
             normalize::{Command, Context, commands},
             words::joined,
@@ -81,13 +81,13 @@ impl Reached {
 
 /// Returns where a line may delete data.
 pub(in crate::gate::command) fn reached_by(
-    judgement: &Judgement,
+    classification: &Classification,
     inventory: &Inventory,
     context: Context<'_>,
 ) -> Reached {
     let mut line = Reached::default();
     let nothing = Inventory::new();
-    for command in commands(judgement, context) {
+    for command in commands(classification, context) {
         if command.is_script {
             let reason = format!("what `{}` does is not read", command.tool);
             line.unknown
@@ -129,8 +129,8 @@ pub(in crate::gate::command) fn reached_by(
         line.relabels |= own.relabels;
         line.widens_deletions |= own.widens_deletions;
     }
-    if !judgement.is_inspection {
-        super::exec::add_files(&mut line, judgement, inventory, context);
+    if !classification.is_inspection {
+        super::exec::add_files(&mut line, classification, inventory, context);
     }
     line
 }

@@ -53,8 +53,8 @@ pub(super) fn plan_of(
     }
     let planned = plan_remaining(inventory, profile, operation, objects, now);
     Some(planned.map(|mut plan| {
-        for (weight, text) in facts {
-            plan.add_impact(weight, text);
+        for (level, text) in facts {
+            plan.add_impact(level, text);
         }
         plan
     }))

@@ -212,8 +212,9 @@ mod tests {
     pub(super) fn resolve(line: &str) -> Option<(Operation, Vec<String>)> {
         let mut inventory = Inventory::default();
         std::sync::Arc::make_mut(&mut inventory.identity).namespace = "media".into();
-        let judgement = judge_line(line, &Registry::default());
-        let typed = KubectlCommand::parse(&single(&judgement, Context::of(&inventory))?.words())?;
+        let classification = judge_line(line, &Registry::default());
+        let typed =
+            KubectlCommand::parse(&single(&classification, Context::of(&inventory))?.words())?;
         let (operation, objects) = typed.resolve(&inventory)?;
         Some((operation, objects.iter().map(ObjectRef::short).collect()))
     }

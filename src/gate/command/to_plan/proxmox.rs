@@ -4,7 +4,7 @@ use crate::{
     domain::{Guest, GuestKind, GuestState, ObjectRef, Profile, Time},
     gate::{
         GuestOptions, OperationPlan, Refusal,
-        command::Judgement,
+        command::Classification,
         operation::{GuestOperation, Operation, proxmox::plan::GuestFlags},
         plan_guests,
     },
@@ -22,8 +22,13 @@ struct GuestCommand<'l> {
 }
 
 /// The arguments of a line that is a single Proxmox VE command, run locally or through `ssh`.
-pub(in crate::gate::command) fn guest_command_args(judgement: &Judgement) -> Option<Vec<String>> {
-    let mut parts = judgement.parts.iter().filter(|part| part.command != "ssh");
+pub(in crate::gate::command) fn guest_command_args(
+    classification: &Classification,
+) -> Option<Vec<String>> {
+    let mut parts = classification
+        .parts
+        .iter()
+        .filter(|part| part.command != "ssh");
     let (Some(part), None) = (parts.next(), parts.next()) else {
         return None;
     };

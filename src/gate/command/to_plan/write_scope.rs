@@ -12,7 +12,7 @@ use crate::{
     gate::{
         Tier,
         command::{
-            Judgement,
+            Classification,
             catalog::invocation::Call,
             normalize::{Command, Context, carriers, commands, remote_hosts},
         },
@@ -46,18 +46,23 @@ pub(in crate::gate::command) struct LineScopes {
 }
 
 pub(in crate::gate::command) fn of_line(
-    judgement: &Judgement,
+    classification: &Classification,
     inventory: &Inventory,
     context: Context<'_>,
 ) -> LineScopes {
     let mut line = LineScopes::default();
-    for command in [commands(judgement, context), carriers(judgement, context)].concat() {
+    for command in [
+        commands(classification, context),
+        carriers(classification, context),
+    ]
+    .concat()
+    {
         let scopes = of_command(&command, inventory);
         let is_client = command.call().is_some_and(|call| call.tool.cluster);
         line.has_client |= is_client && command.is_here && !scopes.is_empty();
         line.all.extend(scopes);
     }
-    let hosts = remote_hosts(judgement).into_iter();
+    let hosts = remote_hosts(classification).into_iter();
     line.all
         .extend(hosts.map(|host| WriteScope::Node(host.into())));
     line

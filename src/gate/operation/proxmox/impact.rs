@@ -102,7 +102,7 @@ fn direct_effect(change: &GuestChange<'_>, now: Time) -> ImpactLine {
     let snapshot = change.snapshot_name();
     let taken = change.snapshot.and_then(|snapshot| snapshot.at);
     let age = elapsed(taken.unwrap_or(now), now);
-    let (weight, text, plural) = match change.operation {
+    let (level, text, plural) = match change.operation {
         GuestOperation::Rollback(_) => (
             ImpactLevel::Loss,
             format!("all data that {guest} wrote since snapshot {snapshot} ({age} ago) is lost"),
@@ -159,7 +159,7 @@ fn direct_effect(change: &GuestChange<'_>, now: Time) -> ImpactLine {
             "keep a snapshot that grows with every change until it is deleted",
         ),
     };
-    ImpactLine::new(weight, text).with_plural(plural)
+    ImpactLine::new(level, text).with_plural(plural)
 }
 
 /// Returns what HA adds to an action on a guest that it controls. Proxmox VE turns a start, shutdown

@@ -184,7 +184,7 @@ fn step(
     if let Some(vm) = vm {
         impact.extend(of_present_disks(inventory, vm, &contents, &deletion));
     }
-    impact.compact_sort_by_key(|line| Reverse(line.weight));
+    impact.compact_sort_by_key(|line| Reverse(line.level));
     // without FailImmediate, a restore waits for the VM to stop and then overwrites it
     let mut spec = json!({"target": reference(key), "virtualMachineSnapshotName": name, "targetReadinessPolicy": "FailImmediate"});
     if matches!(contents.names, DiskNames::Old(_)) {

@@ -35,7 +35,7 @@ pub(super) fn of_coverage(
     unsaved: DataAtRisk,
     backup: Coverage,
 ) {
-    let (weight, head, plural) = match backup.status {
+    let (level, head, plural) = match backup.status {
         BackupStatus::Proven => (
             ImpactLevel::Plain,
             "backup proven",
@@ -73,7 +73,7 @@ pub(super) fn of_coverage(
             ),
         );
     }
-    let fact = ImpactLine::new(weight, format!("{prefix}{head}: {}", backup.reason));
+    let fact = ImpactLine::new(level, format!("{prefix}{head}: {}", backup.reason));
     let fact = with_first_view(fact, plan, cx, pvc, &backup);
     push(plan, fact, plural);
     copy::of(plan, cx, pvc, &backup);

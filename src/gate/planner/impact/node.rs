@@ -68,7 +68,7 @@ pub(in crate::gate) fn of_free_capacity(
     let (moved_cpu, moved_memory) = moved;
     let is_insufficient =
         free_cpu - moved_cpu < Quantity::ZERO || free_memory - moved_memory < Quantity::ZERO;
-    let weight = if is_insufficient {
+    let level = if is_insufficient {
         ImpactLevel::Caution
     } else {
         ImpactLevel::Plain
@@ -81,7 +81,7 @@ pub(in crate::gate) fn of_free_capacity(
     if drains {
         text.push_str(&format!("; the evicted pods request {}", describe(moved)));
     }
-    let line = ImpactLine::new(weight, text).for_whole_change();
+    let line = ImpactLine::new(level, text).for_whole_change();
     plan.impact.push(if is_insufficient {
         let mut others = nodes.iter().filter(|node| !is_target(node)).peekable();
         line.with_brief(if others.peek().is_none() {
@@ -178,7 +178,7 @@ pub(in crate::gate) fn of_drain(plan: &mut OperationPlan, cx: &ImpactContext<'_>
     plan.evicted
         .push(targets.filter(Target::is_identified).collect());
     for mut line in batch::merge(&impacts) {
-        line.first_view.is_detail |= line.weight == ImpactLevel::Plain;
+        line.first_view.is_detail |= line.level == ImpactLevel::Plain;
         plan.impact.push(line);
     }
     let tight = evicted
@@ -196,7 +196,7 @@ pub(in crate::gate) fn of_drain(plan: &mut OperationPlan, cx: &ImpactContext<'_>
     plan.affected.extend(rows.into_iter().map(|(_, row)| row));
     // the pods that need attention come first
     plan.affected
-        .compact_sort_by_key(|fate| std::cmp::Reverse(fate.weight));
+        .compact_sort_by_key(|fate| std::cmp::Reverse(fate.level));
     of_budgets(plan, cx, &evicted);
     placement::of_forecast(plan, &forecast);
     if !forecast.loss.moves.is_empty() {

@@ -7,15 +7,15 @@ use crate::{
     insight::capacity::{Forecast, NOT_MODELLED},
 };
 
-fn add(plan: &mut OperationPlan, weight: ImpactLevel, text: String) {
+fn add(plan: &mut OperationPlan, level: ImpactLevel, text: String) {
     plan.impact
-        .push(ImpactLine::new(weight, text).for_whole_change());
+        .push(ImpactLine::new(level, text).for_whole_change());
 }
 
 /// Adds the victims of preemption, and what the forecast could not check.
 pub(super) fn of_forecast(plan: &mut OperationPlan, forecast: &Forecast) {
     const NAMED: usize = 8;
-    let weight = |victim| match forecast.target(victim) {
+    let level = |victim| match forecast.target(victim) {
         Some(_) => ImpactLevel::Caution,
         None => ImpactLevel::Loss,
     };
@@ -25,13 +25,13 @@ pub(super) fn of_forecast(plan: &mut OperationPlan, forecast: &Forecast) {
     for preemption in named {
         add(
             plan,
-            weight(&preemption.victim),
+            level(&preemption.victim),
             forecast.describe(preemption),
         );
     }
     if let Some(worst) = others
         .iter()
-        .map(|preemption| weight(&preemption.victim))
+        .map(|preemption| level(&preemption.victim))
         .max()
     {
         add(
@@ -63,10 +63,7 @@ pub(super) fn of_replacements<'a>(
     pods: impl Iterator<Item = &'a Pod>,
 ) -> Forecast {
     let is_rescheduled = |pod: &&Pod| {
-        pod.node.is_some()
-            && !pod.is_finished()
-            && !pod.stays_with_node()
-            && !pod.meta.carries_machine()
+        pod.node.is_some() && !pod.is_finished() && !pod.stays_with_node() && !pod.meta.runs_vm()
     };
     Forecast::of_replacements(
         cx.inventory,

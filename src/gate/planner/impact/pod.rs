@@ -44,7 +44,7 @@ pub(in crate::gate) fn of_pod(plan: &mut OperationPlan, cx: &ImpactContext<'_>, 
     }
     of_budgets(plan, cx, pod);
     let stays = plan.operation == Operation::Pod(PodOperation::Evict) && is_delayed_by_pdb(cx, pod);
-    if !pod.meta.carries_machine() && !stays && !loses_controller && pod.is_ready() {
+    if !pod.meta.runs_vm() && !stays && !loses_controller && pod.is_ready() {
         plan.impact.extend(lost_endpoints(cx, pod, is_replaced));
     }
 }

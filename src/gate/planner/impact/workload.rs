@@ -44,7 +44,7 @@ pub(in crate::gate) fn of_restart(
         return;
     }
     let strategy = &*workload.strategy;
-    let (weight, text, common) = match strategy {
+    let (level, text, common) = match strategy {
         "OnDelete" => {
             let stay = "until they are deleted (strategy OnDelete)";
             let text = format!("its pods stay as they are {stay}");
@@ -77,7 +77,7 @@ pub(in crate::gate) fn of_restart(
         }
     };
     plan.impact
-        .push(ImpactLine::new(weight, text).with_plural(common));
+        .push(ImpactLine::new(level, text).with_plural(common));
     let is_single = workload.kind.kind() != Kind::DaemonSet && workload.desired < 2;
     if is_single && workload.kind.kind() == Kind::StatefulSet {
         plan.add_impact(
@@ -94,7 +94,7 @@ pub(in crate::gate) fn of_scale(
     replicas: i32,
 ) {
     let more = replicas - workload.desired;
-    let weight = if replicas == 0 {
+    let level = if replicas == 0 {
         ImpactLevel::Loss
     } else {
         ImpactLevel::Plain
@@ -107,7 +107,7 @@ pub(in crate::gate) fn of_scale(
     let text = format!("{} {verb} {replicas}", counted(workload.desired, "replica"));
     let common = format!("go to {}", counted(replicas, "replica"));
     plan.impact.push(
-        ImpactLine::new(weight, text)
+        ImpactLine::new(level, text)
             .with_brief(format!(
                 "it goes from {} to {replicas}",
                 counted(workload.desired, "pod")
@@ -186,7 +186,7 @@ fn of_added_pods(plan: &mut OperationPlan, cx: &ImpactContext<'_>, workload: &Wo
 /// Adds the impact of suspending or resuming a CronJob.
 pub(in crate::gate) fn of_suspension(plan: &mut OperationPlan, job: &CronJob, suspends: bool) {
     let schedule = &job.schedule;
-    let (weight, text, common) = if suspends {
+    let (level, text, common) = if suspends {
         (
             ImpactLevel::Caution,
             format!("it does not run on its schedule ({schedule}) until it is resumed"),
@@ -202,7 +202,7 @@ pub(in crate::gate) fn of_suspension(plan: &mut OperationPlan, job: &CronJob, su
         )
     };
     plan.impact
-        .push(ImpactLine::new(weight, text).with_plural(common));
+        .push(ImpactLine::new(level, text).with_plural(common));
 
     let text = match job.active {
         0 => return,

@@ -9,7 +9,7 @@ use crate::{
     domain::{Freshness, Kind, ObjectRef, Text},
     gate::{
         OperationPlan, Tier, Work,
-        command::{Assessment, Judgement},
+        command::{Assessment, Classification},
         operation::{NodeOperation, Operation, VmOperation},
     },
     insight::{
@@ -71,7 +71,7 @@ impl Work {
     pub(crate) fn basis(&self, inventory: &Inventory) -> Basis {
         match self {
             Self::Operation(plan) => plan.basis(inventory),
-            Self::Command(command) => command.assessment.basis(&command.judgement, inventory),
+            Self::Command(command) => command.assessment.basis(&command.classification, inventory),
             Self::Git(plan) if plan.syncs().is_some() => whole_cluster(inventory),
             Self::Git(_) => Basis::default(),
         }
@@ -79,15 +79,17 @@ impl Work {
 }
 
 impl Assessment {
-    pub(crate) fn basis(&self, judgement: &Judgement, inventory: &Inventory) -> Basis {
+    pub(crate) fn basis(&self, classification: &Classification, inventory: &Inventory) -> Basis {
         match self.plan() {
             Some(plan) => plan.basis(inventory),
-            None if Self::may_reach_data(judgement) || self.effect().deletes_data() => Basis {
+            None if Self::may_reach_data(classification) || self.effect().deletes_data() => Basis {
                 required: self.effect().premises.required.clone(),
                 ..whole_cluster(inventory)
             },
             // while the cluster is down, its dialog says so, and a script may still repair it
-            None if Self::may_stop_pods(judgement) && inventory.is_listed(Kind::Claim.as_str()) => {
+            None if Self::may_stop_pods(classification)
+                && inventory.is_listed(Kind::Claim.as_str()) =>
+            {
                 let kinds = DELETIONS.iter();
                 Basis {
                     lists: kinds

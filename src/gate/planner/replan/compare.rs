@@ -88,7 +88,7 @@ impl Work {
 fn losses(plan: &OperationPlan) -> impl Iterator<Item = &ImpactLine> {
     plan.impact
         .iter()
-        .filter(|line| line.weight == ImpactLevel::Loss)
+        .filter(|line| line.level == ImpactLevel::Loss)
 }
 
 impl OperationPlan {

@@ -8,7 +8,7 @@ use crate::{
     domain::{Object, ObjectRef, Profile, Time},
     gate::{
         OperationPlan, Refusal, Rules, Target, Tier, Work,
-        command::{Assessment, Judgement, TypedCommand, judge_line},
+        command::{Assessment, Classification, TypedCommand, judge_line},
         model::app_preview::Preview,
     },
     inventory::{Inventory, Supplement},
@@ -62,10 +62,10 @@ impl Work {
                     Some(plan) if !plan.selects_again() => {
                         Assessment::Planned(plan.plan_again(inputs)?.into())
                     }
-                    _ => assess(&command.judgement, inputs),
+                    _ => assess(&command.classification, inputs),
                 };
                 Self::Command(Box::new(TypedCommand {
-                    judgement: command.judgement.clone(),
+                    classification: command.classification.clone(),
                     assessment,
                 }))
             }
@@ -74,9 +74,14 @@ impl Work {
     }
 }
 
-fn assess(judgement: &Judgement, inputs: &PlanInputs) -> Assessment {
-    Assessment::of(judgement, &inputs.inventory, &inputs.profile, inputs.now)
-        .with_rules(&inputs.rules)
+fn assess(classification: &Classification, inputs: &PlanInputs) -> Assessment {
+    Assessment::of(
+        classification,
+        &inputs.inventory,
+        &inputs.profile,
+        inputs.now,
+    )
+    .with_rules(&inputs.rules)
 }
 
 impl OperationPlan {

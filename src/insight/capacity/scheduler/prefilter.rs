@@ -43,7 +43,7 @@ impl<'a> Snapshot<'a> {
 impl<'a> Request<'a> {
     fn new(snapshot: &Snapshot<'a>, pod: &'a Pod, source: Option<usize>) -> Self {
         let inventory = snapshot.inventory;
-        let followers = if pod.meta.carries_machine() {
+        let followers = if pod.meta.runs_vm() {
             kubevirt::hotplug_pods(inventory, pod)
         } else {
             Vec::new()
@@ -54,7 +54,7 @@ impl<'a> Request<'a> {
             .flat_map(|pod| pinned_volumes(inventory, pod))
             .collect();
         let cpu_labels = source.and_then(|source| {
-            let vmi = inventory.machine_of(pod)?;
+            let vmi = inventory.vmi_of(pod)?;
             Some(kubevirt::target_labels(vmi, pod, snapshot.nodes[source]))
         });
         let spread: Vec<_> = pod

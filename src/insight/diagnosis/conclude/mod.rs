@@ -117,7 +117,7 @@ pub(super) fn cause(cx: &Context<'_>, subject: &ObjectRef, finding: &mut Finding
 
 /// Describes one finding by its title, its object and its own evidence.
 pub(super) fn headline(cx: &Context<'_>, finding: &Finding) -> Cause {
-    let mut cause = render::headline(&cx.case, finding);
+    let mut cause = render::headline(&cx.input, finding);
     place::to_template(cx, &mut cause);
     own_error::show(cx, finding, &mut cause);
     cause

@@ -168,7 +168,7 @@ pub(super) fn object_to_change(inventory: &Inventory, finding: &Finding) -> Obje
 /// Sends a change of the manifests to the template that its object is generated from.
 pub(super) fn to_template(cx: &Context<'_>, cause: &mut Cause) {
     let inventory = cx.inventory();
-    let runbook = cx.case.runbooks.get(&cause.runbook);
+    let runbook = cx.input.runbooks.get(&cause.runbook);
     if runbook.is_none_or(|runbook| runbook.elsewhere || runbook.via != Via::Git) {
         return;
     }

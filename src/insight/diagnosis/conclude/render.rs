@@ -31,31 +31,31 @@ const MAX_TITLE_CHARS: usize = 280;
 const MAX_ERROR_CHARS: usize = 150;
 
 pub(super) fn cause(cx: &Context<'_>, finding: &Finding) -> Cause {
-    let case = &cx.case;
+    let input = &cx.input;
     let blank = Runbook::default();
-    let runbook = case.runbooks.get(&finding.runbook).unwrap_or(&blank);
+    let runbook = input.runbooks.get(&finding.runbook).unwrap_or(&blank);
     Cause {
         fix: fix(cx, finding, runbook),
         why: fill(&runbook.why.text, &finding.facts),
         seen: runbook.seen.clone(),
-        ..headline(case, finding)
+        ..headline(input, finding)
     }
 }
 
 /// Returns a cause with its title and evidence, but without an explanation or a fix.
-pub(super) fn headline(case: &DiagnosisInput<'_>, finding: &Finding) -> Cause {
+pub(super) fn headline(input: &DiagnosisInput<'_>, finding: &Finding) -> Cause {
     let blank = Runbook::default();
-    let runbook = case.runbooks.get(&finding.runbook).unwrap_or(&blank);
+    let runbook = input.runbooks.get(&finding.runbook).unwrap_or(&blank);
     let title = if runbook.title.is_empty() {
         finding.cause.to_string()
     } else {
         super::title::fill(
             &runbook.title,
             &finding.cause,
-            &shorten_errors(qualify_container(title_facts(case, finding))),
+            &shorten_errors(qualify_container(title_facts(input, finding))),
         )
     };
-    let object = object_to_change(case.inventory, finding);
+    let object = object_to_change(input.inventory, finding);
     let mut title = with_namespace(title, &object);
     if let Some(remains) = finding.facts.get(REMAINS) {
         title = format!("{}; {remains}", title.trim_end_matches('.'));
@@ -125,7 +125,7 @@ fn is_repeat(existing: &str, line: &str) -> bool {
 /// Returns the placeholder values for a title. A pod is named by its workload, because the pod name
 /// means nothing a day later. An address in the evidence is added with the profile network that
 /// contains it.
-pub(super) fn title_facts(case: &DiagnosisInput<'_>, finding: &Finding) -> Facts {
+pub(super) fn title_facts(input: &DiagnosisInput<'_>, finding: &Finding) -> Facts {
     let mut facts = finding.facts.clone();
     if let Some(workload) = finding.facts.get("workload")
         && finding.facts.get("name") == finding.facts.get("pod")
@@ -141,7 +141,7 @@ pub(super) fn title_facts(case: &DiagnosisInput<'_>, finding: &Finding) -> Facts
         .iter()
         .filter(|evidence| evidence.telling.is_some());
     if let Some(address) = quotes.find_map(|evidence| placeholders::address(&evidence.quote)) {
-        let network = case
+        let network = input
             .profile
             .networks
             .iter()
@@ -180,7 +180,7 @@ fn qualify_container(mut facts: Facts) -> Facts {
 /// itself.
 fn fix(cx: &Context<'_>, finding: &Finding, runbook: &Runbook) -> Fix {
     let facts = &finding.facts;
-    let display_facts = shorten_errors(title_facts(&cx.case, finding));
+    let display_facts = shorten_errors(title_facts(&cx.input, finding));
     let mut steps = sentences(cx, finding, &runbook.fix, &display_facts);
     let is_specific = !steps.is_empty();
     if let Some(meant) = facts.get("intended_object") {

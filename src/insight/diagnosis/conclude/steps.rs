@@ -42,10 +42,10 @@ pub(super) fn sentences(
 
 /// Whether a step of the finding's runbook applies.
 pub(super) fn has_any(cx: &Context<'_>, finding: &Finding) -> bool {
-    let Some(runbook) = cx.case.runbooks.get(&finding.runbook) else {
+    let Some(runbook) = cx.input.runbooks.get(&finding.runbook) else {
         return false;
     };
-    let facts = super::render::title_facts(&cx.case, finding);
+    let facts = super::render::title_facts(&cx.input, finding);
     let mut steps = runbook.fix.iter();
     steps.any(|step| render(cx, finding, step, &facts, fill_step).is_some())
         || !commands(cx, finding, &runbook.glass).is_empty()

@@ -20,7 +20,7 @@ use crate::{
 impl<'a> Context<'a> {
     /// Whether less than `seconds` have elapsed since a time.
     pub(crate) fn is_newer_than(&self, since: Time, seconds: i64) -> bool {
-        let age = self.case.now.duration_since(since).as_secs();
+        let age = self.input.now.duration_since(since).as_secs();
         self.inputs.borrow_mut().add_threshold(age, seconds);
         age < seconds
     }
@@ -33,7 +33,7 @@ impl<'a> Context<'a> {
     /// Returns the seconds elapsed since a time, for a message. Comparing with
     /// [`Self::is_newer_than`] or [`Self::is_older_than`] lets a result be cached for longer.
     pub(crate) fn age(&self, since: Time) -> i64 {
-        let age = self.case.now.duration_since(since).as_secs();
+        let age = self.input.now.duration_since(since).as_secs();
         self.inputs.borrow_mut().add_age(age);
         age
     }
@@ -55,13 +55,13 @@ impl<'a> Context<'a> {
 
     /// Returns the digest of a log, if the log was fetched.
     pub(crate) fn digest(&self, key: &LogKey) -> Option<Arc<Digest>> {
-        self.memo.digest(&self.case, key)
+        self.memo.digest(&self.input, key)
     }
 
     /// Looks a name up in the error lines of all fetched logs.
     pub(crate) fn mentions<'n>(&self, name: &'n str) -> MentionsOf<'n> {
         self.inputs.borrow_mut().add_mention(name);
-        self.memo.mentions(&self.case).of(name)
+        self.memo.mentions(&self.input).of(name)
     }
 
     /// Requests the current log of a container that has started, unless it was fetched already.
@@ -70,7 +70,7 @@ impl<'a> Context<'a> {
         let has_run = |status: &ContainerStatus| {
             status.last.is_some() || !matches!(status.state, ContainerState::Waiting { .. })
         };
-        if self.case.logs.at(&key).is_none() && pod.status_of(container).is_some_and(has_run) {
+        if self.input.logs.at(&key).is_none() && pod.status_of(container).is_some_and(has_run) {
             self.wanted.push(key);
         }
     }

@@ -26,7 +26,7 @@ const MAX_DEPTH: usize = 8;
 /// The diagnosis of one subject.
 pub(crate) struct Context<'a> {
     /// The input of the diagnosis.
-    pub case: DiagnosisInput<'a>,
+    pub input: DiagnosisInput<'a>,
     /// Causes found so far.
     pub findings: Findings,
     /// Checks that were run.
@@ -46,9 +46,9 @@ pub(crate) struct Context<'a> {
 
 impl<'a> Context<'a> {
     /// Creates a diagnosis that shares `memo` with others.
-    pub(crate) fn new(case: DiagnosisInput<'a>, memo: &Arc<Memo>) -> Self {
+    pub(crate) fn new(input: DiagnosisInput<'a>, memo: &Arc<Memo>) -> Self {
         Self {
-            case,
+            input,
             findings: Findings::default(),
             checks: Vec::new(),
             fatal_errors: Vec::new(),
@@ -62,7 +62,7 @@ impl<'a> Context<'a> {
 
     /// Returns the inventory.
     pub(crate) const fn inventory(&self) -> &'a Inventory {
-        self.case.inventory
+        self.input.inventory
     }
 
     /// Runs `examine` one level deeper, at most once per object. Returns whether it added findings.
@@ -117,7 +117,7 @@ impl<'a> Context<'a> {
     pub(crate) fn match_runbooks(&mut self, signal: &Signal) -> usize {
         let full_text = without_echoes(&signal.text) + &*signal.rest;
         let mut count = 0;
-        for (hit, conditions) in signal.proposals(self.case.runbooks) {
+        for (hit, conditions) in signal.proposals(self.input.runbooks) {
             let runbook = hit.runbook;
             if !runbook.applies.is_empty() && !runbook.applies.contains(&signal.object.kind) {
                 continue;
@@ -180,7 +180,7 @@ impl<'a> Context<'a> {
     /// Gives a finding the current depth, and the cause that its runbook describes.
     fn placed(&self, mut finding: Finding) -> Finding {
         finding.depth = self.depth;
-        if let Some(runbook) = self.case.runbooks.get(&finding.runbook) {
+        if let Some(runbook) = self.input.runbooks.get(&finding.runbook) {
             finding.cause = runbook.cause.clone();
             finding.symptom = runbook.symptom;
         }
@@ -196,7 +196,7 @@ impl<'a> Context<'a> {
 
     /// Quotes a signal for the causes that were found and whose patterns it matches.
     pub(crate) fn support_matches(&mut self, signal: &Signal) {
-        for (hit, _) in signal.proposals(self.case.runbooks) {
+        for (hit, _) in signal.proposals(self.input.runbooks) {
             self.support(&hit.runbook.cause, &[signal.evidence_of(&hit)]);
         }
     }
@@ -329,7 +329,7 @@ impl<'a> Context<'a> {
 
     /// Returns the placeholder values for an object.
     pub(crate) fn names(&self, object: &ObjectRef) -> Facts {
-        placeholders::for_object(&self.case, object)
+        placeholders::for_object(&self.input, object)
     }
 
     /// Returns the events about an object, oldest first.

@@ -103,7 +103,7 @@ impl<'a> FactSource<'a> {
     }
 
     fn nearby(&self) -> Option<String> {
-        let lines: Vec<&str> = compact::tail(self.cx.case.logs.at(self.log?)?.ok()?).collect();
+        let lines: Vec<&str> = compact::tail(self.cx.input.logs.at(self.log?)?.ok()?).collect();
         let own = self.message.lines().next()?.trim();
         let at = lines.iter().rposition(|line| line.contains(own))?;
         let end = lines.len().min(at + NEARBY_LINES + 1);

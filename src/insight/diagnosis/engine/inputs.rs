@@ -68,30 +68,30 @@ impl Inputs {
     }
 
     /// Captures the current state of the inputs, for a subject in `namespace`.
-    pub(crate) fn stamp(self, case: &DiagnosisInput<'_>, memo: &Memo, namespace: &Text) -> Stamp {
+    pub(crate) fn stamp(self, input: &DiagnosisInput<'_>, memo: &Memo, namespace: &Text) -> Stamp {
         Stamp {
-            local: case.inventory.changes_in(namespace),
-            logs: case.logs.version_for(&self.reads),
-            remote: self.remote_version(case, memo, namespace),
+            local: input.inventory.changes_in(namespace),
+            logs: input.logs.version_for(&self.reads),
+            remote: self.remote_version(input, memo, namespace),
             namespace: namespace.clone(),
-            at: case.now,
+            at: input.now,
             inputs: self,
         }
     }
 
     /// Returns the version of all that was read outside a namespace.
-    fn remote_version(&self, case: &DiagnosisInput<'_>, memo: &Memo, own: &Text) -> u64 {
+    fn remote_version(&self, input: &DiagnosisInput<'_>, memo: &Memo, own: &Text) -> u64 {
         let reads = &self.reads;
-        let inventory = case.inventory;
+        let inventory = input.inventory;
         let others = reads.namespaces.iter().filter(|other| *other != own);
         let objects = u64::from(reads.cluster) * inventory.diagnosed_version()
             + u64::from(reads.usage) * inventory.amounts()
             + u64::from(reads.apps) * inventory.app_changes()
             + inventory.changes_of(|kind| reads.kinds.contains(&kind))
             + others.map(|other| inventory.changes_in(other)).sum::<u64>();
-        let logs = u64::from(reads.all_logs) * case.logs.fingerprint();
+        let logs = u64::from(reads.all_logs) * input.logs.fingerprint();
         let names = self.mentions.iter();
-        let mentions = names.map(|name| memo.mentions(case).version_of(*name));
+        let mentions = names.map(|name| memo.mentions(input).version_of(*name));
         mentions.fold(objects.wrapping_add(logs), u64::wrapping_add)
     }
 }
@@ -99,14 +99,17 @@ impl Inputs {
 /// Runs diagnoses on clones of the inventory and the logs that record what is read from them. A
 /// clone serves one diagnosis at a time, so there are as many as threads.
 pub(crate) struct Recording<'a> {
-    case: DiagnosisInput<'a>,
+    input: DiagnosisInput<'a>,
     idle: Mutex<Vec<(Inventory, LogBook, Recorder)>>,
 }
 
 impl<'a> Recording<'a> {
-    pub(crate) fn new(case: &DiagnosisInput<'a>) -> Self {
+    pub(crate) fn new(input: &DiagnosisInput<'a>) -> Self {
         let idle = Mutex::default();
-        Self { case: *case, idle }
+        Self {
+            input: *input,
+            idle,
+        }
     }
 
     /// Adds what `diagnose` reads to the inputs that it returns.
@@ -116,20 +119,20 @@ impl<'a> Recording<'a> {
     ) -> (T, Inputs) {
         let idle = locked(&self.idle).pop();
         let (inventory, logs, recorder) = idle.unwrap_or_else(|| {
-            let case = self.case;
+            let input = self.input;
             let on = Recorder::on();
             (
-                case.inventory.recorded_by(&on),
-                case.logs.recorded_by(&on),
+                input.inventory.recorded_by(&on),
+                input.logs.recorded_by(&on),
                 on,
             )
         });
-        let case = DiagnosisInput {
+        let input = DiagnosisInput {
             inventory: &inventory,
             logs: &logs,
-            ..self.case
+            ..self.input
         };
-        let ((result, mut inputs), mut reads) = recorder.capture(|| diagnose(&case));
+        let ((result, mut inputs), mut reads) = recorder.capture(|| diagnose(&input));
         locked(&self.idle).push((inventory, logs, recorder));
         reads.add(&inputs.reads);
         inputs.reads = reads;
@@ -155,27 +158,27 @@ impl Stamp {
     }
 
     /// Whether a log that was read, or was missing, has changed.
-    pub(crate) fn has_new_logs(&self, case: &DiagnosisInput<'_>) -> bool {
-        case.logs.version_for(&self.inputs.reads) != self.logs
+    pub(crate) fn has_new_logs(&self, input: &DiagnosisInput<'_>) -> bool {
+        input.logs.version_for(&self.inputs.reads) != self.logs
     }
 
     /// Whether the cached result is still valid. `is_fault` is whether the result reports a fault.
     pub(crate) fn is_current(
         &self,
-        case: &DiagnosisInput<'_>,
+        input: &DiagnosisInput<'_>,
         memo: &Memo,
         is_fault: bool,
     ) -> bool {
-        let age = case.now.duration_since(self.at).as_secs();
-        let delay = recompute_delay(case.inventory);
+        let age = input.now.duration_since(self.at).as_secs();
+        let delay = recompute_delay(input.inventory);
         // A known fault always has recent timestamps, so it is delayed too.
         let shortest = if is_fault { delay } else { 0 };
         let longest = MAX_LIFETIME + DELAYS_PER_LIFETIME * delay;
         (0..self.inputs.lifetime.clamp(shortest, longest)).contains(&age)
-            && case.inventory.changes_in(&self.namespace) == self.local
-            && !self.has_new_logs(case)
+            && input.inventory.changes_in(&self.namespace) == self.local
+            && !self.has_new_logs(input)
             && (age < delay
-                || self.inputs.remote_version(case, memo, &self.namespace) == self.remote)
+                || self.inputs.remote_version(input, memo, &self.namespace) == self.remote)
     }
 }
 

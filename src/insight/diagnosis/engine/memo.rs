@@ -42,15 +42,15 @@ pub(super) fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 
 impl Memo {
     /// Returns the digest of a fetched log.
-    pub(crate) fn digest(&self, case: &DiagnosisInput<'_>, key: &LogKey) -> Option<Arc<Digest>> {
-        let (text, hash) = case.logs.hashed(key)?;
+    pub(crate) fn digest(&self, input: &DiagnosisInput<'_>, key: &LogKey) -> Option<Arc<Digest>> {
+        let (text, hash) = input.logs.hashed(key)?;
         if let Some((_, digest)) = locked(&self.digests)
             .get(key)
             .filter(|(cached_hash, _)| *cached_hash == hash)
         {
             return Some(digest.clone());
         }
-        let digest = Arc::new(Digest::of(text, case.logs.times(key), case.runbooks));
+        let digest = Arc::new(Digest::of(text, input.logs.times(key), input.runbooks));
         locked(&self.digests).insert(key.clone(), (hash, digest.clone()));
         Some(digest)
     }
@@ -74,10 +74,10 @@ impl Memo {
     }
 
     /// Returns the custom resources whose status reports a problem.
-    pub(crate) fn failing_resources(&self, case: &DiagnosisInput<'_>) -> Arc<Vec<Arc<Custom>>> {
-        self.failing.get(case.inventory, (), || {
-            let status = |resource: &Custom| status::of(case.inventory, resource, case.now);
-            let all = case.inventory.custom_objects();
+    pub(crate) fn failing_resources(&self, input: &DiagnosisInput<'_>) -> Arc<Vec<Arc<Custom>>> {
+        self.failing.get(input.inventory, (), || {
+            let status = |resource: &Custom| status::of(input.inventory, resource, input.now);
+            let all = input.inventory.custom_objects();
             let failing = all.filter(|one| matches!(status(one), Status::Failing(_)));
             failing.cloned().collect()
         })
@@ -85,9 +85,9 @@ impl Memo {
 
     /// Returns the names mentioned in the error lines of all fetched logs. That does not count as
     /// reading the logs.
-    pub(crate) fn mentions(&self, case: &DiagnosisInput<'_>) -> Arc<Mentions> {
-        let logs = &case.logs.recorded_by(&Recorder::default());
-        let case = &DiagnosisInput { logs, ..*case };
+    pub(crate) fn mentions(&self, input: &DiagnosisInput<'_>) -> Arc<Mentions> {
+        let logs = &input.logs.recorded_by(&Recorder::default());
+        let input = &DiagnosisInput { logs, ..*input };
         let version = logs.fingerprint();
         let mut mentions = locked(&self.mentions);
         if let Some((_, index)) = mentions
@@ -96,8 +96,8 @@ impl Memo {
         {
             return index.clone();
         }
-        let digests = case.logs.iter().filter_map(|(key, _)| {
-            Some((key.clone(), logs.version_of(key), self.digest(case, key)?))
+        let digests = input.logs.iter().filter_map(|(key, _)| {
+            Some((key.clone(), logs.version_of(key), self.digest(input, key)?))
         });
         let index = Arc::new(Mentions::new(digests.collect()));
         *mentions = Some((version, index.clone()));

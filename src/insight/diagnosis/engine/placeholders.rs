@@ -26,8 +26,8 @@ pub(crate) fn target(object: &ObjectRef) -> String {
 }
 
 /// Returns all placeholder values for an object.
-pub(crate) fn for_object(case: &DiagnosisInput<'_>, object: &ObjectRef) -> Facts {
-    let inventory = case.inventory;
+pub(crate) fn for_object(input: &DiagnosisInput<'_>, object: &ObjectRef) -> Facts {
+    let inventory = input.inventory;
     let mut facts = Facts::from([
         ("kind".into(), object.kind.to_string()),
         ("name".into(), object.key.name.to_string()),
@@ -38,16 +38,16 @@ pub(crate) fn for_object(case: &DiagnosisInput<'_>, object: &ObjectRef) -> Facts
     if !object.key.namespace.is_empty() {
         facts.insert("ns".into(), object.key.namespace.to_string());
     }
-    facts.extend(profile_facts(case.profile));
+    facts.extend(profile_facts(input.profile));
     match &*object.kind {
         "Pod" => {
             if let Some(pod) = inventory.pods.get(&object.key) {
-                add_pod_facts(case, pod, &mut facts);
+                add_pod_facts(input, pod, &mut facts);
             }
         }
         "PersistentVolumeClaim" => {
             if let Some(claim) = inventory.claims.get(&object.key) {
-                add_claim_facts(case, claim, &mut facts);
+                add_claim_facts(input, claim, &mut facts);
             }
         }
         "VirtualMachine" | "VirtualMachineInstance" => {
@@ -76,7 +76,7 @@ pub(crate) fn for_object(case: &DiagnosisInput<'_>, object: &ObjectRef) -> Facts
     facts
 }
 
-fn add_pod_facts(case: &DiagnosisInput<'_>, pod: &Pod, facts: &mut Facts) {
+fn add_pod_facts(input: &DiagnosisInput<'_>, pod: &Pod, facts: &mut Facts) {
     let failing = pod.all_statuses().find(|status| !status.ready);
     let container = failing.map_or_else(
         || pod.spec.containers.first().map(|container| &**container),
@@ -94,7 +94,7 @@ fn add_pod_facts(case: &DiagnosisInput<'_>, pod: &Pod, facts: &mut Facts) {
         facts.insert("vm".into(), vm.to_string());
     }
     // A static pod is owned by its node, which is not a workload.
-    if let Some(top) = case
+    if let Some(top) = input
         .inventory
         .top_owner(&pod.meta)
         .filter(|top| top.kind != "Node")
@@ -108,13 +108,13 @@ fn add_pod_facts(case: &DiagnosisInput<'_>, pod: &Pod, facts: &mut Facts) {
         facts.insert("workload".into(), name.to_string());
         facts.insert("controller".into(), target(&top));
     }
-    if let Some(server) = nfs_server(case, pod) {
+    if let Some(server) = nfs_server(input, pod) {
         facts.insert("server".into(), server);
     }
 }
 
-fn add_claim_facts(case: &DiagnosisInput<'_>, claim: &Claim, facts: &mut Facts) {
-    let inventory = case.inventory;
+fn add_claim_facts(input: &DiagnosisInput<'_>, claim: &Claim, facts: &mut Facts) {
+    let inventory = input.inventory;
     facts.insert("claim".into(), claim.meta.key.name.to_string());
     facts.insert("wanted".into(), claim.requested.in_manifest());
     if !claim.capacity.is_zero() {
@@ -122,7 +122,7 @@ fn add_claim_facts(case: &DiagnosisInput<'_>, claim: &Claim, facts: &mut Facts) 
     }
     if let Some(class) = claim.class_name().filter(|class| !class.is_empty()) {
         facts.insert("class".into(), class.to_string());
-        let is_shared = case
+        let is_shared = input
             .profile
             .storage
             .get(&**class)
@@ -150,8 +150,8 @@ fn add_claim_facts(case: &DiagnosisInput<'_>, claim: &Claim, facts: &mut Facts) 
 }
 
 /// Returns the server of the first NFS volume that a pod mounts.
-fn nfs_server(case: &DiagnosisInput<'_>, pod: &Pod) -> Option<String> {
-    let inventory = case.inventory;
+fn nfs_server(input: &DiagnosisInput<'_>, pod: &Pod) -> Option<String> {
+    let inventory = input.inventory;
     let inline = pod
         .spec
         .volumes

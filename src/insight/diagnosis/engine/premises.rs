@@ -46,7 +46,7 @@ impl Context<'_> {
 
     /// Adds the finding of a rule, unless the premise of its runbook is false.
     pub(crate) fn add(&mut self, mut finding: Finding) {
-        if let Some(runbook) = self.case.runbooks.get(&finding.runbook) {
+        if let Some(runbook) = self.input.runbooks.get(&finding.runbook) {
             let Some(premise) = self.check_premise(&runbook.why.premise, &finding) else {
                 return;
             };

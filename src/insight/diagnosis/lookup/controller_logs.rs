@@ -73,7 +73,7 @@ fn is_past(cx: &Context<'_>, entry: &Entry, object: &ObjectRef) -> bool {
 /// Returns the errors in the fetched logs of a pod.
 pub(crate) fn errors(cx: &Context<'_>, pod: &Pod, topic: &str) -> Vec<Signal> {
     let mut errors = Vec::new();
-    for (key, _) in cx.case.logs.texts_of_pod(&pod.meta.key) {
+    for (key, _) in cx.input.logs.texts_of_pod(&pod.meta.key) {
         let digest = cx.digest(key).unwrap_or_default();
         errors.extend(
             digest
@@ -99,7 +99,7 @@ fn last_error(cx: &Context<'_>, key: &LogKey, object: &ObjectRef) -> Option<Entr
 /// [`errors`] can give a cause.
 pub(crate) fn lines(cx: &Context<'_>, pod: &Pod, topic: &str) -> Vec<Signal> {
     let object = pod.reference();
-    let logs = cx.case.logs.texts_of_pod(&pod.meta.key);
+    let logs = cx.input.logs.texts_of_pod(&pod.meta.key);
     let lines = logs.flat_map(|(key, text)| compact::tail(text).map(move |line| (key, line)));
     lines
         .map(|(key, line)| Signal::line(&object, topic, key, line, None))
@@ -119,7 +119,7 @@ pub(crate) fn pods_of(cx: &mut Context<'_>, controller: &str) -> Vec<Arc<Pod>> {
     for pod in &pods {
         let container = pod.spec.containers.get(own_container(pod).unwrap_or(0));
         let key = container.map(|own| LogKey::of(&pod.meta.key, &own.name, false));
-        let key = key.filter(|key| cx.case.logs.at(key).is_none());
+        let key = key.filter(|key| cx.input.logs.at(key).is_none());
         cx.wanted.extend(key);
     }
     pods
@@ -238,7 +238,7 @@ pub(crate) fn forbidden(cx: &Context<'_>, namespace: &str, kind: &str) -> Option
 }
 
 fn last_line(cx: &Context<'_>, predicate: impl Fn(&LogKey, &str) -> bool) -> Option<Evidence> {
-    cx.case.logs.iter().find_map(|(key, text)| {
+    cx.input.logs.iter().find_map(|(key, text)| {
         let line = compact::tail(text)
             .filter(|line| predicate(key, line))
             .last()?;
@@ -250,7 +250,7 @@ fn last_line(cx: &Context<'_>, predicate: impl Fn(&LogKey, &str) -> bool) -> Opt
 /// Matches the last error of an object's operator, whose pod is named after the object's kind.
 pub(crate) fn match_operator_errors(cx: &mut Context<'_>, object: &Custom) {
     let kind = object.kind.to_lowercase();
-    let logs = cx.case.logs.iter();
+    let logs = cx.input.logs.iter();
     for (key, _) in logs.filter(|(key, _)| key.pod.replace('-', "").contains(&kind)) {
         if let Some(entry) = last_error(cx, key, &object.reference()) {
             cx.match_runbooks(&Signal::entry("log:app", key, &entry, None));
@@ -322,7 +322,7 @@ fn matches_namespace(key: &LogKey, line: &str, object: &ObjectRef) -> bool {
 pub(crate) fn quote(cx: &mut Context<'_>, topic: &str, key: &LogKey) {
     let digest = cx.digest(key).unwrap_or_default();
     let mut quoted: BTreeMap<&Text, usize> = BTreeMap::new();
-    let runbooks = cx.case.runbooks;
+    let runbooks = cx.input.runbooks;
     for entry in digest.entries.iter().rev().filter(|entry| entry.matches) {
         let signal = Signal::entry(topic, key, entry, None);
         for (hit, _) in signal.proposals(runbooks) {

@@ -79,7 +79,7 @@ pub(crate) fn ports(
     let mut found = log_tail::listening_ports(cx, pod, containers);
     // Without a log, the pod was not looked at, and a scan must stay cheap.
     if cx
-        .case
+        .input
         .logs
         .of_pod(pod.meta.namespace(), pod.meta.name())
         .next()

@@ -76,7 +76,7 @@ pub(crate) fn termination_error(
     status: &ContainerStatus,
 ) -> Option<(Signal, String)> {
     let end = status.last_termination().filter(|end| end.exit_code != 0)?;
-    let mut digest = Digest::of(&end.message, &[], cx.case.runbooks);
+    let mut digest = Digest::of(&end.message, &[], cx.input.runbooks);
     let entry = digest.fatal.or_else(|| digest.entries.pop())?;
     let path = format!("{}.message", termination_path(status));
     let topic = log_topic(pod, &status.name);
@@ -164,15 +164,15 @@ pub(crate) fn listening_ports(
 
 /// Digests a log. Returns the lines that rules may still search as text, and a hash of what it says.
 pub(crate) fn compacted(
-    case: &DiagnosisInput<'_>,
+    input: &DiagnosisInput<'_>,
     memo: &Memo,
     key: &LogKey,
     text: &str,
 ) -> (Arc<str>, u64) {
-    let pod = case.inventory.pods.find(&key.namespace, &key.pod);
+    let pod = input.inventory.pods.find(&key.namespace, &key.pod);
     let status = pod.and_then(|pod| pod.status_of(&key.container));
     let has_failed = key.previous || status.is_some_and(|status| !status.ready);
-    let digest = memo.digest(case, key).unwrap_or_default();
+    let digest = memo.digest(input, key).unwrap_or_default();
     let part = if has_failed {
         crate::text::end(text, KEPT_BYTES).into()
     } else {
@@ -180,6 +180,6 @@ pub(crate) fn compacted(
     };
     (
         part,
-        compact::meaning(&digest, case.logs.read_at(key), has_failed),
+        compact::meaning(&digest, input.logs.read_at(key), has_failed),
     )
 }

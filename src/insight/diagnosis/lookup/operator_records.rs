@@ -95,7 +95,7 @@ pub(crate) fn is_left_to_resource(cx: &Context<'_>, pod: &Pod, entry: &Entry) ->
     match Named::in_record(&record) {
         Some(named) => has_status_or_is_gone(cx, &named),
         None if is_about_an_item(&record) => {
-            let failing = cx.memo.failing_resources(&cx.case);
+            let failing = cx.memo.failing_resources(&cx.input);
             failing
                 .iter()
                 .any(|resource| repeats_status(&record, resource))
@@ -111,7 +111,7 @@ fn has_status_or_is_gone(cx: &Context<'_>, named: &Named<'_>) -> bool {
     };
     match table.find(named.namespace, named.name) {
         Some(resource) => !matches!(
-            status::of(inventory, resource, cx.case.now),
+            status::of(inventory, resource, cx.input.now),
             Status::Unreported | Status::Progressing
         ),
         None => inventory.is_listed(named.kind),

@@ -70,13 +70,13 @@ pub(crate) fn stage(cx: &Context<'_>, pod: &Pod) -> Stage {
         return Stage::Healthy;
     }
     if &*pod.phase == "Failed" {
-        return if superseded::pod(cx.inventory(), pod, cx.case.now) {
+        return if superseded::pod(cx.inventory(), pod, cx.input.now) {
             Stage::Healthy
         } else {
             Stage::Failed
         };
     }
-    if node_update::explains(cx.inventory(), pod, cx.case.now)
+    if node_update::explains(cx.inventory(), pod, cx.input.now)
         || pod.phase == "Pending" && stopping::awaits_predecessor(cx, pod)
     {
         return Stage::WithinGrace;
@@ -134,7 +134,7 @@ pub(crate) fn stage(cx: &Context<'_>, pod: &Pod) -> Stage {
 /// Returns when the node of a pod came back, if the pod still has time to follow it.
 pub(crate) fn returning_since(cx: &Context<'_>, pod: &Pod) -> Option<Time> {
     let inventory = cx.inventory();
-    let now = cx.case.now;
+    let now = cx.input.now;
     let back = reboot::returning_since(inventory, pod, |at, time| cx.is_newer_than(at, time))?;
     let is_expected =
         node_update::explains(inventory, pod, now) || superseded::pod(inventory, pod, now);

@@ -63,7 +63,7 @@ impl RunningLog<'_> {
         let last = course.last.stamp.filter(|last| last.has_zone || is_utc);
         // An old copy of a log does not show that the error has stopped since.
         let was_recent = |last: Time| {
-            let read = cx.case.logs.read_at(&self.key);
+            let read = cx.input.logs.read_at(&self.key);
             read.is_some_and(|read| read.duration_since(last).as_secs() <= course.quiet_limit)
         };
         !course.has_stopped

@@ -9,15 +9,15 @@ use crate::{
 };
 
 /// Describes the state of an object, such as `Pending for 14m`.
-pub(crate) fn describe(case: &DiagnosisInput<'_>, object: &Object) -> String {
+pub(crate) fn describe(input: &DiagnosisInput<'_>, object: &Object) -> String {
     let since = |state: &str, at: Option<Time>| {
         // A dump's clock is its newest timestamp, so the age of that object is unknown.
-        at.filter(|at| *at < case.now).map_or_else(
+        at.filter(|at| *at < input.now).map_or_else(
             || state.to_owned(),
             |at| {
                 format!(
                     "{state} for {}",
-                    span(case.now.duration_since(at).as_secs())
+                    span(input.now.duration_since(at).as_secs())
                 )
             },
         )
@@ -31,7 +31,7 @@ pub(crate) fn describe(case: &DiagnosisInput<'_>, object: &Object) -> String {
         Object::Claim(claim) if &*claim.phase != "Pending" => meta.created.time().map_or_else(
             || claim.phase.to_string(),
             |at| {
-                let old = span(case.now.duration_since(at).as_secs());
+                let old = span(input.now.duration_since(at).as_secs());
                 format!("{}, {old} old", claim.phase)
             },
         ),

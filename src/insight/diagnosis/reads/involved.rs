@@ -58,7 +58,7 @@ pub(super) fn pods(inventory: &Inventory, graph: &Graph<'_>, of: &Diagnosis) -> 
 /// Returns one pod behind each Service that the evidence names, or the settings or logs of
 /// `callers`. A Service that is named anywhere counts: a wrong guess only costs a read.
 pub(super) fn called(
-    case: &DiagnosisInput<'_>,
+    input: &DiagnosisInput<'_>,
     graph: &Graph<'_>,
     diagnosis: &Diagnosis,
     callers: &[Arc<Pod>],
@@ -71,7 +71,7 @@ pub(super) fn called(
     }
     for pod in callers {
         services.extend(graph.targets(&pod.reference(), Relation::Calls));
-        for (key, text) in case.logs.of_pod(pod.meta.namespace(), pod.meta.name()) {
+        for (key, text) in input.logs.of_pod(pod.meta.namespace(), pod.meta.name()) {
             let end = &text.as_bytes()[text.len().saturating_sub(SEARCHED_BYTES)..];
             services.extend(graph.services_in(&key.namespace, end));
         }

@@ -51,13 +51,13 @@ pub(crate) struct Reads {
 impl Reads {
     /// Plans the reads that could confirm, refute or deepen these diagnoses.
     pub(crate) fn plan<'d>(
-        case: &DiagnosisInput<'_>,
+        input: &DiagnosisInput<'_>,
         diagnoses: impl IntoIterator<Item = &'d Diagnosis>,
     ) -> Self {
-        let graph = Graph::new(case.inventory);
+        let graph = Graph::new(input.inventory);
         let mut reads = Self::default();
         for diagnosis in diagnoses {
-            reads.add(case, &graph, diagnosis);
+            reads.add(input, &graph, diagnosis);
         }
         let mut logs = BTreeSet::new();
         reads.own_logs.retain(|key| logs.insert(key.clone()));
@@ -111,9 +111,9 @@ impl Reads {
         self.logs().zip(sizes)
     }
 
-    fn add(&mut self, case: &DiagnosisInput<'_>, graph: &Graph<'_>, diagnosis: &Diagnosis) {
-        let pods = involved::pods(case.inventory, graph, diagnosis);
-        let called = involved::called(case, graph, diagnosis, &pods);
+    fn add(&mut self, input: &DiagnosisInput<'_>, graph: &Graph<'_>, diagnosis: &Diagnosis) {
+        let pods = involved::pods(input.inventory, graph, diagnosis);
+        let called = involved::called(input, graph, diagnosis, &pods);
         let evidence = diagnosis.causes.iter().flat_map(|cause| &cause.evidence);
         self.own_logs
             .extend(pods.iter().flat_map(|pod| logs_of(pod)));
@@ -131,9 +131,9 @@ impl Reads {
         self.details.extend(permissions(diagnosis));
         let subject = &diagnosis.subject;
         if subject.kind == Kind::Claim.as_str() {
-            let pvc = case.inventory.claims.get(&subject.key).map(|pvc| &**pvc);
+            let pvc = input.inventory.claims.get(&subject.key).map(|pvc| &**pvc);
             self.details
-                .extend(owners_to_read(case.inventory, pvc.into_iter()));
+                .extend(owners_to_read(input.inventory, pvc.into_iter()));
         }
         let waiting = pods.iter().filter(|pod| pod.phase == "Pending");
         let networks = waiting.flat_map(|pod| attachments::of(pod));

@@ -17,18 +17,18 @@ const MAX_NAMES: usize = 3;
 const NOT_COLLECTED: &str = "not collected";
 
 /// Adds a check for everything that could have shown a fault and was not read.
-pub(crate) fn add_unread(case: &DiagnosisInput<'_>, diagnosis: &mut Diagnosis) {
+pub(crate) fn add_unread(input: &DiagnosisInput<'_>, diagnosis: &mut Diagnosis) {
     if diagnosis.fault {
         return;
     }
-    let reads = Reads::plan(case, [&*diagnosis]);
-    let logs = reads.logs().filter_map(|key| log_gap(case, key));
+    let reads = Reads::plan(input, [&*diagnosis]);
+    let logs = reads.logs().filter_map(|key| log_gap(input, key));
     let details = reads
         .details
         .iter()
-        .filter_map(|key| detail_gap(case.inventory, key));
+        .filter_map(|key| detail_gap(input.inventory, key));
     let mut names = BTreeMap::<_, Vec<String>>::new();
-    for gap in logs.chain(details).chain(other_replicas(case, diagnosis)) {
+    for gap in logs.chain(details).chain(other_replicas(input, diagnosis)) {
         names
             .entry((gap.what, gap.reason))
             .or_default()
@@ -53,9 +53,9 @@ struct Gap {
     reason: Text,
 }
 
-fn log_gap(case: &DiagnosisInput<'_>, key: &LogKey) -> Option<Gap> {
-    let (what, reason) = match case.logs.at(key) {
-        Some(Ok(_)) if case.logs.is_partial(key) => {
+fn log_gap(input: &DiagnosisInput<'_>, key: &LogKey) -> Option<Gap> {
+    let (what, reason) = match input.logs.at(key) {
+        Some(Ok(_)) if input.logs.is_partial(key) => {
             ("the older log lines of", "over the size limit")
         }
         Some(Ok(_)) => return None,
@@ -113,16 +113,17 @@ fn secret_values(inventory: &Inventory, key: &Key) -> Lookup<()> {
 }
 
 /// Counts the replicas of a workload beyond those whose logs are read.
-fn other_replicas(case: &DiagnosisInput<'_>, diagnosis: &Diagnosis) -> Option<Gap> {
-    let Object::Workload(workload) = case.inventory.object(&diagnosis.subject)? else {
+fn other_replicas(input: &DiagnosisInput<'_>, diagnosis: &Diagnosis) -> Option<Gap> {
+    let Object::Workload(workload) = input.inventory.object(&diagnosis.subject)? else {
         return None;
     };
-    let pods = Graph::new(case.inventory).pods_of(&workload);
+    let pods = Graph::new(input.inventory).pods_of(&workload);
     let others = involved::sample(pods, usize::MAX)
         .into_iter()
         .skip(involved::SUBJECT_PODS);
     let is_unread = |pod: &Arc<Pod>| {
-        case.logs
+        input
+            .logs
             .of_pod(pod.meta.namespace(), pod.meta.name())
             .next()
             .is_none()

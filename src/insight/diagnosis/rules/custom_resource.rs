@@ -35,7 +35,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, object: &Arc<Custom>) -> bool {
         return is_failing;
     }
     let forwarding = routes::KINDS.contains(&&*object.kind) && routes::custom(cx, object);
-    let status = status::of(cx.inventory(), object, cx.case.now);
+    let status = status::of(cx.inventory(), object, cx.input.now);
     let Status::Failing(problems) = &status else {
         return not_failing(cx, object, &status)
             | forwarding

@@ -43,7 +43,7 @@ pub(crate) fn subject(cx: &mut Context<'_>, object: &Object) {
         .and_then(|found| cx.inventory().object(&found.object));
     let failing = failing.as_ref().unwrap_or(object);
     let reference = failing.reference();
-    let state = field(&reference, "status", summary::describe(&cx.case, failing));
+    let state = field(&reference, "status", summary::describe(&cx.input, failing));
     let (level, message, evidence) = match owner_status(cx, failing) {
         Some(status) => (confidence::WEAK, status.quote.clone(), vec![state, status]),
         None if cx.findings.is_empty() => (confidence::GUESS, state.quote.clone(), vec![state]),
@@ -64,7 +64,7 @@ fn owner_status(cx: &Context<'_>, object: &Object) -> Option<Evidence> {
         return None;
     };
     let is_failing = matches!(
-        status::of(inventory, &owner, cx.case.now),
+        status::of(inventory, &owner, cx.input.now),
         Status::Failing(_)
     );
     if !is_failing {

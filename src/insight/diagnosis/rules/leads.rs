@@ -93,7 +93,7 @@ pub(crate) fn name_in(cx: &Context<'_>, finding: &Finding, cause: &mut Cause) {
     }
     let Some(lead) = leads.first() else { return };
     // A fault outside the manifests began with a rollout that changed nothing else.
-    let runbook = cx.case.runbooks.get(&finding.runbook);
+    let runbook = cx.input.runbooks.get(&finding.runbook);
     let areas = areas(finding);
     let is_source = lead.runbook == causes::CHANGED_BY_ROLLOUT
         && runbook.is_some_and(|runbook| runbook.elsewhere)

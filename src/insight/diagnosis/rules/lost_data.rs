@@ -50,7 +50,7 @@ pub(crate) fn report(cx: &mut Context<'_>, pvc: &Key) -> bool {
     let name = pvc.to_string();
     let when = lost.when();
     let mut facts = vec![("pvc", &*name), ("former", &*lost.pv), ("when", &*when)];
-    let copies = copies_before_loss(inventory, pvc, cx.case.now).unwrap_or_default();
+    let copies = copies_before_loss(inventory, pvc, cx.input.now).unwrap_or_default();
     let copy = copies.first().map(|copy| match Kind::parse(&copy.kind) {
         Some(Kind::Backup) => ("backup", copy.meta.name().to_string()),
         Some(Kind::VolumeSnapshot) => ("snapshot", copy.meta.key.to_string()),

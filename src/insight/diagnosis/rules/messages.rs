@@ -178,7 +178,7 @@ fn scheduling(cx: &mut Context<'_>, signal: &Signal) {
 
 fn log(cx: &mut Context<'_>, object: &ObjectRef, key: &LogKey) -> bool {
     let Some(digest) = cx.digest(key).filter(|digest| digest.length > 0) else {
-        let reason = cx.case.logs.at(key).and_then(Result::err);
+        let reason = cx.input.logs.at(key).and_then(Result::err);
         cx.unknown("The log was not read", reason.unwrap_or("it has no lines"));
         return false;
     };

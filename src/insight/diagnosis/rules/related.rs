@@ -122,7 +122,7 @@ pub(crate) fn examine(
         .collect();
     related.extend(writers.iter().map(|writer| writer.reference()));
     related.extend(by_convention(cx, object, problems));
-    let failing = cx.memo.failing_resources(&cx.case);
+    let failing = cx.memo.failing_resources(&cx.input);
     let failing = failing.iter().filter(|other| {
         let named = |problem: &Problem| names(&problem.text, object, other);
         (owns(object, &other.meta) || problems.iter().any(named)) && !owns(other, &object.meta)
@@ -165,7 +165,7 @@ fn is_failing(cx: &Context<'_>, object: &ObjectRef) -> bool {
         return false;
     };
     matches!(
-        status::of(cx.inventory(), &custom, cx.case.now),
+        status::of(cx.inventory(), &custom, cx.input.now),
         Status::Failing(_)
     )
 }

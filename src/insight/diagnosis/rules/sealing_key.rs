@@ -137,7 +137,7 @@ fn report(
 fn logged_keys(cx: &mut Context<'_>, pod: &Pod, container: &Text, started: Time) -> Vec<HeldKey> {
     cx.request_log(pod, container);
     let key = LogKey::of(&pod.meta.key, container, false);
-    let logs = cx.case.logs;
+    let logs = cx.input.logs;
     let log = logs.at(&key).and_then(Result::ok).unwrap_or_default();
     if !log.contains(START_OF_KEYS) {
         cx.unknown(

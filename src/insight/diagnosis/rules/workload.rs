@@ -308,7 +308,7 @@ pub(crate) fn cron_job(cx: &mut Context<'_>, cron: &CronJob) -> bool {
 pub(crate) fn while_ready(cx: &mut Context<'_>, workload: &Workload) -> bool {
     let pods = workloads::pods_of(cx, workload);
     let has_log = |pod: &Pod| {
-        cx.case
+        cx.input
             .logs
             .of_pod(pod.meta.namespace(), pod.meta.name())
             .next()

@@ -73,8 +73,8 @@ impl CachedDiagnosis {
         self.diagnosis.as_ref().is_some_and(|found| found.fault)
     }
 
-    fn is_current(&self, case: &DiagnosisInput<'_>, memo: &Memo) -> bool {
-        self.used || self.stamp.is_current(case, memo, self.is_fault())
+    fn is_current(&self, input: &DiagnosisInput<'_>, memo: &Memo) -> bool {
+        self.used || self.stamp.is_current(input, memo, self.is_fault())
     }
 }
 
@@ -170,25 +170,25 @@ impl Cache {
         cached.filter(|cached| cached.answers(keep, self.description))
     }
 
-    fn has_current(&self, case: &DiagnosisInput<'_>, subject: &ObjectRef, keep: Keep) -> bool {
+    fn has_current(&self, input: &DiagnosisInput<'_>, subject: &ObjectRef, keep: Keep) -> bool {
         self.cached(subject, keep)
-            .is_some_and(|cached| cached.is_current(case, &self.memo))
+            .is_some_and(|cached| cached.is_current(input, &self.memo))
     }
 
     fn diagnose(
         &self,
-        case: &DiagnosisInput<'_>,
+        input: &DiagnosisInput<'_>,
         subject: &ObjectRef,
         keep: Keep,
     ) -> (Option<Conclusion>, Inputs) {
         self.memo.graph.trim();
-        diagnose_sharing(case, subject, &self.memo, keep, self.description)
+        diagnose_sharing(input, subject, &self.memo, keep, self.description)
     }
 
     /// Returns the cache entry for a new diagnosis.
     fn entry(
         &self,
-        case: &DiagnosisInput<'_>,
+        input: &DiagnosisInput<'_>,
         subject: &ObjectRef,
         keep: Keep,
         (diagnosis, inputs): (Option<Conclusion>, Inputs),
@@ -205,7 +205,7 @@ impl Cache {
             diagnosis,
             full: None,
             keep,
-            stamp: inputs.stamp(case, &self.memo, &subject.key.namespace),
+            stamp: inputs.stamp(input, &self.memo, &subject.key.namespace),
             used: true,
         }
     }
@@ -214,21 +214,21 @@ impl Cache {
     /// accept it, or no time is left for it.
     pub(super) fn diagnoses(
         &mut self,
-        case: &DiagnosisInput<'_>,
+        input: &DiagnosisInput<'_>,
         subjects: &[&ObjectRef],
         keep: Keep,
     ) -> Vec<Option<Arc<Conclusion>>> {
         // With a slice, the outdated ones have had their turn.
         let is_due = |subject: &&ObjectRef| match self.slice {
             Some(_) => self.cached(subject, keep).is_none(),
-            None => !self.has_current(case, subject, keep),
+            None => !self.has_current(input, subject, keep),
         };
-        let recording = Recording::new(case);
+        let recording = Recording::new(input);
         let computed = self.map(
             subjects.iter().copied().filter(is_due).collect(),
             |subject| {
                 self.has_time(Turn::New)
-                    .then(|| self.renewed(case, &recording, subject, keep))
+                    .then(|| self.renewed(input, &recording, subject, keep))
             },
         );
         self.store(computed.into_iter().flatten());
@@ -242,13 +242,13 @@ impl Cache {
 
     fn renewed(
         &self,
-        case: &DiagnosisInput<'_>,
+        input: &DiagnosisInput<'_>,
         recording: &Recording<'_>,
         subject: &ObjectRef,
         keep: Keep,
     ) -> (ObjectRef, CachedDiagnosis) {
-        let found = recording.run(|case| self.diagnose(case, subject, keep));
-        (subject.clone(), self.entry(case, subject, keep, found))
+        let found = recording.run(|input| self.diagnose(input, subject, keep));
+        (subject.clone(), self.entry(input, subject, keep, found))
     }
 
     fn store(&mut self, entries: impl IntoIterator<Item = (ObjectRef, CachedDiagnosis)>) {
@@ -261,7 +261,7 @@ impl Cache {
     /// Replaces the brief diagnoses of objects that are shown with full ones.
     pub(crate) fn describe(
         &mut self,
-        case: &DiagnosisInput<'_>,
+        input: &DiagnosisInput<'_>,
         scan: &mut Scan,
         shown: &[ObjectRef],
     ) {
@@ -278,7 +278,7 @@ impl Cache {
                 .subjects
                 .get(&subject)
                 .and_then(|cached| cached.full.clone());
-            let full = full.or_else(|| self.compute(case, &subject).map(Arc::new));
+            let full = full.or_else(|| self.compute(input, &subject).map(Arc::new));
             if let Some(cached) = self.subjects.get_mut(&subject) {
                 cached.full.clone_from(&full);
             }
@@ -286,32 +286,32 @@ impl Cache {
                 *found = full;
             }
         }
-        self.memo.next_scan(case.logs);
+        self.memo.next_scan(input.logs);
     }
 
     /// Returns the full diagnosis of an object between two scans.
     pub(crate) fn full(
         &mut self,
-        case: &DiagnosisInput<'_>,
+        input: &DiagnosisInput<'_>,
         subject: &ObjectRef,
     ) -> Option<Conclusion> {
-        let found = self.compute(case, subject);
-        self.memo.next_scan(case.logs);
+        let found = self.compute(input, subject);
+        self.memo.next_scan(input.logs);
         found
     }
 
     /// Computes a full diagnosis, bypassing the cache.
     pub(super) fn compute(
         &mut self,
-        case: &DiagnosisInput<'_>,
+        input: &DiagnosisInput<'_>,
         subject: &ObjectRef,
     ) -> Option<Conclusion> {
         self.computed += 1;
         // Recorded, so that it shares the indexes of the other diagnoses.
-        let diagnose = |case: &DiagnosisInput<'_>| {
-            diagnose_sharing(case, subject, &self.memo, Keep::All, Description::Full)
+        let diagnose = |input: &DiagnosisInput<'_>| {
+            diagnose_sharing(input, subject, &self.memo, Keep::All, Description::Full)
         };
-        let (conclusion, _) = Recording::new(case).run(diagnose);
+        let (conclusion, _) = Recording::new(input).run(diagnose);
         conclusion
     }
 
@@ -319,16 +319,16 @@ impl Cache {
     /// diagnosis, except for those that are `known` to have a symptom.
     pub(super) fn sweep(
         &mut self,
-        case: &DiagnosisInput<'_>,
+        input: &DiagnosisInput<'_>,
         known: &FxHashSet<&ObjectRef>,
     ) -> Vec<ObjectRef> {
-        let namespaces = candidates::namespaces(case.inventory);
+        let namespaces = candidates::namespaces(input.inventory);
         if self.sweeps.len() > namespaces.len() {
             self.sweeps.retain(|name, _| namespaces.contains(name));
         }
-        let is_due = |namespace: &&Text| self.slice.is_none() && !self.is_swept(case, namespace);
+        let is_due = |namespace: &&Text| self.slice.is_none() && !self.is_swept(input, namespace);
         let swept = self.map(namespaces.iter().filter(is_due).collect(), |namespace| {
-            (namespace, self.sweep_namespace(case, namespace, known))
+            (namespace, self.sweep_namespace(input, namespace, known))
         });
         for (namespace, swept) in swept {
             self.store_sweep(namespace, swept);
@@ -341,9 +341,9 @@ impl Cache {
             .collect()
     }
 
-    fn is_swept(&self, case: &DiagnosisInput<'_>, namespace: &Text) -> bool {
+    fn is_swept(&self, input: &DiagnosisInput<'_>, namespace: &Text) -> bool {
         let sweep = self.sweeps.get(namespace);
-        sweep.is_some_and(|sweep| sweep.stamp.is_current(case, &self.memo, false))
+        sweep.is_some_and(|sweep| sweep.stamp.is_current(input, &self.memo, false))
     }
 
     fn store_sweep(&mut self, namespace: &Text, swept: NewSweep) {
@@ -354,7 +354,7 @@ impl Cache {
 
     fn sweep_namespace(
         &self,
-        case: &DiagnosisInput<'_>,
+        input: &DiagnosisInput<'_>,
         namespace: &Text,
         known: &FxHashSet<&ObjectRef>,
     ) -> NewSweep {
@@ -362,11 +362,11 @@ impl Cache {
         let mut other_inputs = Inputs::default();
         let mut diagnoses = Vec::new();
         let mut computed = 0;
-        let recording = Recording::new(case);
-        for subject in candidates::subjects(case.inventory, namespace) {
-            let (is_left, inputs) = recording.run(|case| {
+        let recording = Recording::new(input);
+        for subject in candidates::subjects(input.inventory, namespace) {
+            let (is_left, inputs) = recording.run(|input| {
                 (
-                    replicas::is_left_to_workload(case, &subject, &self.memo),
+                    replicas::is_left_to_workload(input, &subject, &self.memo),
                     Inputs::default(),
                 )
             });
@@ -374,22 +374,22 @@ impl Cache {
                 other_inputs.add(&inputs);
                 continue;
             }
-            if known.contains(&subject) || self.has_current(case, &subject, Keep::Notable) {
+            if known.contains(&subject) || self.has_current(input, &subject, Keep::Notable) {
                 notable.push(subject);
                 continue;
             }
             computed += 1;
             let (diagnosis, inputs) =
-                recording.run(|case| self.diagnose(case, &subject, Keep::Notable));
+                recording.run(|input| self.diagnose(input, &subject, Keep::Notable));
             if inputs.is_cluster_wide() || diagnosis.is_some() {
-                let cached = self.entry(case, &subject, Keep::Notable, (diagnosis, inputs));
+                let cached = self.entry(input, &subject, Keep::Notable, (diagnosis, inputs));
                 diagnoses.push((subject.clone(), cached));
                 notable.push(subject);
             } else {
                 other_inputs.add(&inputs);
             }
         }
-        let stamp = other_inputs.stamp(case, &self.memo, namespace);
+        let stamp = other_inputs.stamp(input, &self.memo, namespace);
         NewSweep {
             sweep: Sweep { notable, stamp },
             diagnoses,
@@ -399,38 +399,38 @@ impl Cache {
 
     /// Digests all logs at once. Otherwise the first diagnosis that searches them would, while the
     /// other threads wait.
-    pub(crate) fn digest_logs(&self, case: &DiagnosisInput<'_>) {
-        let keys = case.logs.iter().map(|(key, _)| key);
-        self.map(keys.collect(), |key| self.memo.digest(case, key));
+    pub(crate) fn digest_logs(&self, input: &DiagnosisInput<'_>) {
+        let keys = input.logs.iter().map(|(key, _)| key);
+        self.map(keys.collect(), |key| self.memo.digest(input, key));
     }
 
     /// Returns the simulated effect of losing each node. It is costly, because it reschedules every
     /// pod.
-    pub(super) fn losses(&mut self, case: &DiagnosisInput<'_>) -> BTreeMap<Text, LossOutcome> {
+    pub(super) fn losses(&mut self, input: &DiagnosisInput<'_>) -> BTreeMap<Text, LossOutcome> {
         let may_matter = |kind| !matches!(kind, Some(Kind::Event | Kind::App));
-        let changes = case.inventory.changes_of(may_matter);
-        let shared_changes = case.inventory.shared_changes();
+        let changes = input.inventory.changes_of(may_matter);
+        let shared_changes = input.inventory.shared_changes();
         let is_valid = |cached: &CachedLosses| {
-            let age = case.now.duration_since(cached.at).as_secs();
-            let is_recent = (0..recompute_delay(case.inventory)).contains(&age);
+            let age = input.now.duration_since(cached.at).as_secs();
+            let is_recent = (0..recompute_delay(input.inventory)).contains(&age);
             cached.shared_changes == shared_changes && (is_recent || cached.changes == changes)
         };
         let cached = self.losses.take().filter(is_valid);
         let cached = cached.unwrap_or_else(|| CachedLosses {
-            losses: scan_losses(case.inventory),
+            losses: scan_losses(input.inventory),
             changes,
             shared_changes,
-            at: case.now,
+            at: input.now,
         });
         self.losses.insert(cached).losses.clone()
     }
 
     /// Digests the new logs. Returns all logs with only the lines that are still needed.
-    pub(crate) fn compact_logs(&self, case: &DiagnosisInput<'_>) -> LogBook {
-        let parts = self.map(case.logs.uncompacted().collect(), |(key, text)| {
-            (key, compacted(case, &self.memo, key, text))
+    pub(crate) fn compact_logs(&self, input: &DiagnosisInput<'_>) -> LogBook {
+        let parts = self.map(input.logs.uncompacted().collect(), |(key, text)| {
+            (key, compacted(input, &self.memo, key, text))
         });
-        let mut logs = case.logs.clone();
+        let mut logs = input.logs.clone();
         for (key, (part, meaning)) in parts {
             logs.compact(key, part, meaning);
         }
@@ -438,9 +438,9 @@ impl Cache {
     }
 
     /// Ends a scan and evicts the entries that it did not use.
-    pub(super) fn finish(&mut self, case: &DiagnosisInput<'_>) {
+    pub(super) fn finish(&mut self, input: &DiagnosisInput<'_>) {
         self.subjects
             .retain(|_, cached| std::mem::take(&mut cached.used));
-        self.memo.next_scan(case.logs);
+        self.memo.next_scan(input.logs);
     }
 }

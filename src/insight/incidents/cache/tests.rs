@@ -25,7 +25,7 @@ fn lab() -> (Dump, Runbooks, Profile) {
     )
 }
 
-fn case<'a>((dump, runbooks, profile): &'a (Dump, Runbooks, Profile)) -> DiagnosisInput<'a> {
+fn input<'a>((dump, runbooks, profile): &'a (Dump, Runbooks, Profile)) -> DiagnosisInput<'a> {
     DiagnosisInput {
         inventory: &dump.inventory,
         logs: &dump.logs,
@@ -39,15 +39,15 @@ fn case<'a>((dump, runbooks, profile): &'a (Dump, Runbooks, Profile)) -> Diagnos
 fn nothing_is_diagnosed_again_until_its_inputs_change() {
     let mut lab = lab();
     let mut cache = Cache::default();
-    cache.scan(&case(&lab), &[]);
+    cache.scan(&input(&lab), &[]);
     let all = cache.computed;
-    cache.scan(&case(&lab), &[]);
+    cache.scan(&input(&lab), &[]);
     assert_eq!(cache.computed, all);
     let pod = lab.0.inventory.pods.iter().next().unwrap().clone();
     lab.0
         .inventory
         .apply(Update::Changes(vec![ObjectChange::Put(Object::Pod(pod))]));
-    cache.scan(&case(&lab), &[]);
+    cache.scan(&input(&lab), &[]);
     assert!(
         (all + 1..all * 3 / 2).contains(&cache.computed),
         "{} after {all}",
@@ -59,7 +59,7 @@ fn nothing_is_diagnosed_again_until_its_inputs_change() {
 fn an_unchanged_diagnosis_is_stored_once() {
     let mut lab = lab();
     let mut cache = Cache::default();
-    let before = cache.scan(&case(&lab), &[]);
+    let before = cache.scan(&input(&lab), &[]);
     let subject = before.diagnoses.keys().find(|object| object.kind == "Pod");
     let subject = subject.unwrap();
     let computed = cache.computed;
@@ -67,7 +67,7 @@ fn an_unchanged_diagnosis_is_stored_once() {
     lab.0
         .inventory
         .apply(Update::Changes(vec![ObjectChange::Put(pod)]));
-    let after = cache.scan(&case(&lab), &[]);
+    let after = cache.scan(&input(&lab), &[]);
     assert!(cache.computed > computed);
     assert!(Arc::ptr_eq(
         &before.diagnoses[subject],
@@ -92,9 +92,9 @@ fn a_starting_pod_is_diagnosed_again_when_a_grace_period_ends() {
     let mut diagnose_after = |seconds| {
         lab.0.now = start + SignedDuration::from_secs(seconds);
         let found = cache
-            .diagnoses(&case(&lab), &[&subject], Keep::All)
+            .diagnoses(&input(&lab), &[&subject], Keep::All)
             .remove(0);
-        cache.finish(&case(&lab));
+        cache.finish(&input(&lab));
         (found.unwrap().fault, cache.computed)
     };
     assert_eq!(diagnose_after(0), (false, 1));
@@ -112,28 +112,28 @@ fn a_starting_pod_is_diagnosed_again_when_a_grace_period_ends() {
 fn a_healthy_diagnosis_is_kept_only_when_it_is_asked_for() {
     let lab = lab();
     let mut cache = Cache::default();
-    let case = case(&lab);
-    cache.scan(&case, &[]);
+    let input = input(&lab);
+    cache.scan(&input, &[]);
     let mut dropped = cache
         .subjects
         .iter()
         .filter(|(_, cached)| cached.keep == Keep::Notable && cached.diagnosis.is_none());
     let subject = dropped.next().unwrap().0.clone();
-    assert_eq!(cache.diagnoses(&case, &[&subject], Keep::Notable), [None]);
-    let whole = conclusion_of(&case, &subject, &Arc::default()).unwrap();
+    assert_eq!(cache.diagnoses(&input, &[&subject], Keep::Notable), [None]);
+    let whole = conclusion_of(&input, &subject, &Arc::default()).unwrap();
     assert!(!whole.fault && !whole.state.is_empty());
     assert_eq!(
-        cache.diagnoses(&case, &[&subject], Keep::All),
+        cache.diagnoses(&input, &[&subject], Keep::All),
         [Some(whole.into())]
     );
-    assert_eq!(cache.diagnoses(&case, &[&subject], Keep::Notable), [None]);
+    assert_eq!(cache.diagnoses(&input, &[&subject], Keep::Notable), [None]);
 }
 
 #[test]
 fn a_parallel_scan_equals_a_sequential_one() {
     let lab = lab();
-    let parallel = Cache::parallel().scan(&case(&lab), &[]);
-    let sequential = Cache::default().scan(&case(&lab), &[]);
+    let parallel = Cache::parallel().scan(&input(&lab), &[]);
+    let sequential = Cache::default().scan(&input(&lab), &[]);
     assert!(!sequential.incidents.is_empty());
     assert_eq!(parallel.incidents, sequential.incidents);
     assert_eq!(parallel.diagnoses, sequential.diagnoses);
@@ -230,13 +230,19 @@ fn the_scan_of_the_console_equals_a_fresh_one_after_random_changes() {
     let mut changes = Vec::new();
     for _ in 0..60 {
         changes.push(change_something(&mut lab.0, &mut random));
-        let logs = &cache.compact_logs(&case(&lab));
+        let logs = &cache.compact_logs(&input(&lab));
         let cached = rows(
             &cache
-                .scan(&DiagnosisInput { logs, ..case(&lab) }, &[])
+                .scan(
+                    &DiagnosisInput {
+                        logs,
+                        ..input(&lab)
+                    },
+                    &[],
+                )
                 .incidents,
         );
-        let fresh = rows(&survey(&case(&lab)).incidents);
+        let fresh = rows(&survey(&input(&lab)).incidents);
         assert!(
             cached == fresh,
             "cached: {:#?}\nfresh: {:#?}\n{changes:#?}",
@@ -249,8 +255,8 @@ fn the_scan_of_the_console_equals_a_fresh_one_after_random_changes() {
 /// Scans as the console does, and returns the number of diagnoses that this took.
 fn work(lab: &mut (Dump, Runbooks, Profile), cache: &mut Cache) -> usize {
     let before = cache.computed;
-    lab.0.logs = cache.compact_logs(&case(lab));
-    cache.scan(&case(lab), &[]);
+    lab.0.logs = cache.compact_logs(&input(lab));
+    cache.scan(&input(lab), &[]);
     cache.computed - before
 }
 
@@ -296,9 +302,9 @@ fn a_log_that_is_read_again_costs_diagnoses_only_if_it_says_something_new() {
     let key = LogKey::of(&pod.meta.key, &pod.statuses[0].name, false);
     let mut read = |line: &str| {
         lab.0.logs.put(key.clone(), Ok(line.repeat(30).into()));
-        let fresh = survey(&case(&lab)).incidents.len();
+        let fresh = survey(&input(&lab)).incidents.len();
         let computed = work(&mut lab, &mut cache);
-        assert_eq!(cache.scan(&case(&lab), &[]).incidents.len(), fresh);
+        assert_eq!(cache.scan(&input(&lab), &[]).incidents.len(), fresh);
         computed
     };
     let all = read("INFO served request 1\n");

@@ -50,20 +50,20 @@ pub(super) fn find(cx: &PolicyContext<'_>) -> Vec<Finding> {
         });
     defined
         .chain(standalone)
-        .flat_map(|machine| {
+        .flat_map(|checked| {
             [
-                no_agent(cx, &machine),
-                not_shared(cx, &machine),
-                too_small(cx, &machine),
-                not_migratable(cx, &machine),
+                no_agent(cx, &checked),
+                not_shared(cx, &checked),
+                too_small(cx, &checked),
+                not_migratable(cx, &checked),
             ]
         })
         .flatten()
         .collect()
 }
 
-fn no_agent(cx: &PolicyContext<'_>, machine: &CheckedVm<'_>) -> Option<Finding> {
-    let vmi = machine.vmi.filter(|vmi| &*vmi.phase == "Running")?;
+fn no_agent(cx: &PolicyContext<'_>, checked: &CheckedVm<'_>) -> Option<Finding> {
+    let vmi = checked.vmi.filter(|vmi| &*vmi.phase == "Running")?;
     let since = vmi.running_since.or(vmi.meta.created.time())?;
     let running = cx.now.duration_since(since);
     let grace_period = SignedDuration::from_mins(i64::from(cx.profile.policy.agent_minutes));
@@ -72,7 +72,7 @@ fn no_agent(cx: &PolicyContext<'_>, machine: &CheckedVm<'_>) -> Option<Finding> 
     }
     let quote = format!("not True, {} min after the start", running.as_mins());
     Some(
-        machine
+        checked
             .finding(cx, "vm-no-guest-agent", Severity::Medium)
             .with_evidence(
                 "VirtualMachineInstance status.conditions[AgentConnected]",
@@ -81,15 +81,15 @@ fn no_agent(cx: &PolicyContext<'_>, machine: &CheckedVm<'_>) -> Option<Finding> 
     )
 }
 
-fn not_shared(cx: &PolicyContext<'_>, machine: &CheckedVm<'_>) -> Option<Finding> {
-    let evidence: Vec<(String, String)> = machine
+fn not_shared(cx: &PolicyContext<'_>, checked: &CheckedVm<'_>) -> Option<Finding> {
+    let evidence: Vec<(String, String)> = checked
         .spec()?
         .disks
         .iter()
         .filter_map(|disk| {
             let quote = match &disk.source {
                 DiskSource::Claim(name) | DiskSource::DataVolume(name) => {
-                    node_tie(cx, machine.meta, name)?
+                    node_tie(cx, checked.meta, name)?
                 }
                 DiskSource::Host(path) => format!("the file {path} on its node"),
                 _ => return None,
@@ -100,7 +100,7 @@ fn not_shared(cx: &PolicyContext<'_>, machine: &CheckedVm<'_>) -> Option<Finding
     if evidence.is_empty() {
         return None;
     }
-    let finding = machine.finding(cx, "vm-storage-not-shared", Severity::High);
+    let finding = checked.finding(cx, "vm-storage-not-shared", Severity::High);
     Some(evidence.into_iter().fold(finding, |finding, (at, quote)| {
         finding.with_evidence(at, quote)
     }))
@@ -133,14 +133,14 @@ fn node_tie(cx: &PolicyContext<'_>, meta: &Meta, name: &Text) -> Option<String> 
     }
 }
 
-fn too_small(cx: &PolicyContext<'_>, machine: &CheckedVm<'_>) -> Option<Finding> {
-    let system = windows(cx, machine)?;
-    let (cpus, memory) = size(cx, machine)?;
+fn too_small(cx: &PolicyContext<'_>, checked: &CheckedVm<'_>) -> Option<Finding> {
+    let system = windows(cx, checked)?;
+    let (cpus, memory) = size(cx, checked)?;
     if cpus >= WINDOWS_CPUS && memory >= WINDOWS_MEMORY {
         return None;
     }
     let mib = memory.value() >> 20;
-    let finding = machine
+    let finding = checked
         .finding(cx, "vm-windows-too-small", Severity::Medium)
         .with_evidence(
             "spec.template.spec.domain",
@@ -154,25 +154,25 @@ fn too_small(cx: &PolicyContext<'_>, machine: &CheckedVm<'_>) -> Option<Finding>
         domain["memory"] = json!({"guest": WINDOWS_MEMORY.in_manifest()});
     }
     let change = json!({"spec": {"template": {"spec": {"domain": domain}}}});
-    let has_instance_type = machine
+    let has_instance_type = checked
         .vm
         .is_some_and(|vm| matches!(&vm.instance_type, (name, _) if !name.is_empty()));
-    Some(if has_instance_type || machine.vm.is_none() {
+    Some(if has_instance_type || checked.vm.is_none() {
         finding
     } else {
-        finding.with_patch(patch(machine.kind, machine.meta, change))
+        finding.with_patch(patch(checked.kind, checked.meta, change))
     })
 }
 
 /// Returns the name of the operating system if it is Windows.
-fn windows(cx: &PolicyContext<'_>, machine: &CheckedVm<'_>) -> Option<Text> {
-    let facts = cx.extras.vms.get(&machine.meta.key);
-    let preference = machine
+fn windows(cx: &PolicyContext<'_>, checked: &CheckedVm<'_>) -> Option<Text> {
+    let facts = cx.extras.vms.get(&checked.meta.key);
+    let preference = checked
         .vm
         .map(|vm| &vm.instance_type)
         .map(|(_, preference)| preference);
-    let guest = machine.vmi.map(|vmi| &vmi.guest_os);
-    let marked = [Some(machine.meta), machine.vmi.map(|vmi| &vmi.meta)]
+    let guest = checked.vmi.map(|vmi| &vmi.guest_os);
+    let marked = [Some(checked.meta), checked.vmi.map(|vmi| &vmi.meta)]
         .into_iter()
         .flatten();
     let marked = marked.filter_map(|meta| {
@@ -193,21 +193,21 @@ fn windows(cx: &PolicyContext<'_>, machine: &CheckedVm<'_>) -> Option<Text> {
 
 /// Returns the vCPUs and memory of the running instance, or else of the instance type, or else from
 /// the manifest.
-fn size(cx: &PolicyContext<'_>, machine: &CheckedVm<'_>) -> Option<(u32, Quantity)> {
-    let size = match machine.vm {
+fn size(cx: &PolicyContext<'_>, checked: &CheckedVm<'_>) -> Option<(u32, Quantity)> {
+    let size = match checked.vm {
         Some(vm) => cx.inventory.vm_size(vm),
-        None => machine.vmi?.size(),
+        None => checked.vmi?.size(),
     }?;
     Some((size.vcpus, size.memory))
 }
 
-fn not_migratable(cx: &PolicyContext<'_>, machine: &CheckedVm<'_>) -> Option<Finding> {
-    let reasons = machine.vmi?.immobile();
+fn not_migratable(cx: &PolicyContext<'_>, checked: &CheckedVm<'_>) -> Option<Finding> {
+    let reasons = checked.vmi?.immobile();
     if reasons.is_empty() {
         return None;
     }
     let at = "VirtualMachineInstance status.conditions[LiveMigratable]";
-    let finding = machine.finding(cx, "vm-not-migratable", Severity::Medium);
+    let finding = checked.finding(cx, "vm-not-migratable", Severity::Medium);
     Some(
         reasons
             .into_iter()

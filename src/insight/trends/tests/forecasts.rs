@@ -78,7 +78,7 @@ fn existing_volumes_and_pools_are_listed_soonest_first() {
 #[test]
 fn only_a_volume_that_is_full_within_days_is_a_warning_and_its_fix_expands_it() {
     let cluster = Cluster::new(storage(), Some(fill_history()));
-    let incidents = survey(&cluster.case()).incidents;
+    let incidents = survey(&cluster.input()).incidents;
     let found: Vec<_> = incidents
         .iter()
         .map(|one| (one.severity, &*one.title))
@@ -127,7 +127,7 @@ fn report_full(inventory: &mut Inventory, gib: u64, minute: i64) {
 fn expanded() -> Cluster {
     let mut cluster = Cluster::new(storage(), Some(fill_history()));
     report_full(&mut cluster.inventory, 98, 0);
-    assert_eq!(survey(&cluster.case()).incidents.len(), 1);
+    assert_eq!(survey(&cluster.input()).incidents.len(), 1);
     let mut claim = (**cluster.inventory.claims.find("shop", "db").unwrap()).clone();
     claim.capacity = Quantity::whole(150 << 30);
     claim.requested = claim.capacity;
@@ -140,7 +140,7 @@ fn samples_of_the_size_before_an_expansion_say_nothing() {
     let mut cluster = expanded();
     // the kubelet's cache still has the old size
     report_full(&mut cluster.inventory, 98, 1);
-    assert_eq!(survey(&cluster.case()).incidents, []);
+    assert_eq!(survey(&cluster.input()).incidents, []);
     let store = Store::Claim(Key::new("shop", "db"));
     assert_eq!(forecast(&cluster.inventory, &store, at(1)), None);
 }
@@ -161,7 +161,7 @@ fn a_deleted_pvc_has_no_usage() {
     let deleted = ObjectChange::Gone(Kind::Claim, Key::new("shop", "db"));
     cluster.inventory.apply(Update::Changes(vec![deleted]));
     assert!(cluster.inventory.volume_usage.is_empty());
-    assert_eq!(survey(&cluster.case()).incidents, []);
+    assert_eq!(survey(&cluster.input()).incidents, []);
 }
 
 #[test]
@@ -197,7 +197,7 @@ fn a_proxmox_storage_is_forecast_from_own_samples() {
             .sample(&update, at((hour as i64 - 24) * 60));
         cluster.inventory.apply(update);
     }
-    let incidents = survey(&cluster.case()).incidents;
+    let incidents = survey(&cluster.input()).incidents;
     assert_eq!(
         incidents[0].title,
         "storage backups on pve1 will be full in 2 days"

@@ -110,7 +110,7 @@ impl Cluster {
         }
     }
 
-    pub(crate) fn case(&self) -> DiagnosisInput<'_> {
+    pub(crate) fn input(&self) -> DiagnosisInput<'_> {
         DiagnosisInput {
             inventory: &self.inventory,
             logs: &self.logs,
@@ -122,14 +122,14 @@ impl Cluster {
 
     /// Returns the fix for the first cause of a subject.
     fn fix(&self, subject: &ObjectRef, peak: &Peak) -> Result<Proposal, NoFix> {
-        let diagnosis = conclusion_of(&self.case(), subject, &Default::default()).unwrap();
+        let diagnosis = conclusion_of(&self.input(), subject, &Default::default()).unwrap();
         let manifest = |object: &ObjectRef| {
             let is_it = |one: &&Value| {
                 one["kind"] == *object.kind && one["metadata"]["name"] == *object.key.name
             };
             self.objects.iter().find(is_it).cloned()
         };
-        let input = FixInput {
+        let fix_input = FixInput {
             container: None,
             inventory: &self.inventory,
             profile: &self.profile,
@@ -138,6 +138,6 @@ impl Cluster {
             peak,
             manifest: &manifest,
         };
-        for_cause(&input, &diagnosis, &diagnosis.causes[0])
+        for_cause(&fix_input, &diagnosis, &diagnosis.causes[0])
     }
 }

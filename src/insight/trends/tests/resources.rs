@@ -86,7 +86,7 @@ fn throttled(share: f64) -> UsageHistory {
 }
 
 fn causes(cluster: &Cluster) -> Vec<String> {
-    let causes = diagnose(&cluster.case(), &deployment()).unwrap().causes;
+    let causes = diagnose(&cluster.input(), &deployment()).unwrap().causes;
     causes.iter().map(|cause| cause.id.to_string()).collect()
 }
 
@@ -97,7 +97,7 @@ fn throttling_explains_timeouts_and_slow_starts_and_its_fix_raises_the_limit() {
         (REFUSED, "it starts too slowly"),
     ] {
         let cluster = Cluster::new(workload(Some("300m"), KILLED, probe), Some(throttled(0.87)));
-        let incidents = survey(&cluster.case()).incidents;
+        let incidents = survey(&cluster.input()).incidents;
         let found: Vec<_> = incidents
             .iter()
             .map(|one| (&one.root, one.title.clone()))
@@ -128,7 +128,7 @@ fn throttling_explains_nothing_else() {
     ] {
         let [with, without] = [Some(throttled(share)), None].map(|history| {
             diagnose(
-                &Cluster::new(workload(limit, end, probe), history).case(),
+                &Cluster::new(workload(limit, end, probe), history).input(),
                 &deployment(),
             )
         });
@@ -140,7 +140,7 @@ fn throttling_explains_nothing_else() {
 #[test]
 fn a_healthy_throttled_pod_is_a_note_and_no_incident() {
     let cluster = Cluster::new(workload(Some("300m"), None, ""), Some(throttled(0.9)));
-    assert_eq!(survey(&cluster.case()).incidents, []);
+    assert_eq!(survey(&cluster.input()).incidents, []);
     assert_eq!(causes(&cluster), ["cpu-throttled"]);
 }
 
@@ -182,7 +182,7 @@ fn the_cache_notices_only_throttling_that_begins_or_ends() {
             .inventory
             .apply_monitoring(MonitoringUpdate::History(throttled(share)));
         assert_eq!(versions(&cluster), [shop + u64::from(is_change), other]);
-        assert_eq!(cache.scan(&cluster.case(), &[]).incidents[0].cause, cause);
+        assert_eq!(cache.scan(&cluster.input(), &[]).incidents[0].cause, cause);
     }
 }
 
@@ -216,7 +216,7 @@ fn only_a_peak_above_the_limit_sets_the_new_memory_limit() {
         assert_eq!(fix.value().unwrap(), limit, "{peak:?}");
         assert!(fix.reason.contains(reason), "{}", fix.reason);
     }
-    let diagnosis = diagnose(&cluster.case(), &deployment()).unwrap();
+    let diagnosis = diagnose(&cluster.input(), &deployment()).unwrap();
     let query = peak_query(&cluster.inventory, &diagnosis.causes[0], None).unwrap();
     assert_eq!((&*query.namespace, &*query.container), ("shop", "app"));
 }

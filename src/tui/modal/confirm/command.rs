@@ -10,7 +10,7 @@ use crate::{
         Change, Confirmation, DryRun, ImpactLevel, ImpactLine, OperationPlan, Origin, Refusal,
         Work,
         command::{
-            Assessment, BrokenRule, ClearedCommand, Judgement, TerminalUse, TypedCommand,
+            Assessment, BrokenRule, Classification, ClearedCommand, TerminalUse, TypedCommand,
             broken_rules, judge_line, judge_words, learnable, runs_freely,
         },
     },
@@ -80,8 +80,8 @@ pub(super) fn namespace_note(app: &App) -> String {
 /// Starts a line of the command bar. A leading `!` marks it as a command, and `!!` gives it the
 /// terminal.
 pub(crate) fn begin(app: &mut App, typed: &str) {
-    let judgement = judge_line(typed.trim_start_matches('!').trim(), &app.registry);
-    admit(app, Launch::new(judgement, typed.starts_with("!!")));
+    let classification = judge_line(typed.trim_start_matches('!').trim(), &app.registry);
+    admit(app, Launch::new(classification, typed.starts_with("!!")));
 }
 
 /// Starts a command that is given as its arguments, which no shell interprets. It gets the terminal
@@ -91,44 +91,44 @@ pub(crate) fn run_arguments(app: &mut App, arguments: Vec<String>, terminal: boo
         app.notify("not run: an argument contains a NUL character");
         return;
     }
-    let judgement = judge_words(&arguments, &app.registry);
-    admit(app, Launch::new(judgement, terminal));
+    let classification = judge_words(&arguments, &app.registry);
+    admit(app, Launch::new(classification, terminal));
 }
 
 /// Either runs a command, or looks up its tool and then asks for confirmation.
 fn admit(app: &mut App, launch: Launch) {
-    let judgement = launch.judgement.clone();
-    if forwards::start_typed(app, &judgement) {
+    let classification = launch.classification.clone();
+    if forwards::start_typed(app, &classification) {
         return;
     }
     app.interactive.launches = vec![launch];
-    if runs_freely(&judgement) {
-        let change = change_of(app, judgement, Assessment::unknown(), DryRun::None);
+    if runs_freely(&classification) {
+        let change = change_of(app, classification, Assessment::unknown(), DryRun::None);
         return run_without_confirmation(app, change);
     }
     if app.glass.is_welded() {
-        let refusal = format!("read-only: not run ({})", judgement.why);
-        notify_with_rules(app, Some(refusal), &judgement.line);
+        let refusal = format!("read-only: not run ({})", classification.why);
+        notify_with_rules(app, Some(refusal), &classification.line);
         return;
     }
     // a shell line may start with a builtin or keyword instead of a tool
-    if judgement.shell {
-        return ask(app, &judgement.line);
+    if classification.shell {
+        return ask(app, &classification.line);
     }
-    app.outbox.push(Job::FindTool(judgement.line));
+    app.outbox.push(Job::FindTool(classification.line));
 }
 
 fn change_of(
     app: &App,
-    judgement: Judgement,
+    classification: Classification,
     assessment: Assessment,
     dry_run: DryRun,
 ) -> Change<TypedCommand> {
     let command = TypedCommand {
-        judgement,
+        classification,
         assessment,
     };
-    let broken = broken_rules(&command.judgement.line, &app.profile.command_rules);
+    let broken = broken_rules(&command.classification.line, &app.profile.command_rules);
     let context = &app.inventory.identity.context;
     let mut change = command.into_change(context, default_namespace(app), dry_run);
     for line in broken.iter().flat_map(BrokenRule::lines) {
@@ -153,9 +153,9 @@ fn notify_with_rules(app: &mut App, notice: Option<String>, line: &str) {
     }
 }
 
-fn assess(app: &App, judgement: &Judgement) -> Assessment {
+fn assess(app: &App, classification: &Classification) -> Assessment {
     Assessment::of(
-        judgement,
+        classification,
         &inventory_for_commands(app),
         &app.profile,
         app.now,
@@ -180,36 +180,40 @@ fn run_without_confirmation(app: &mut App, change: Change<TypedCommand>) {
 
 /// Finds out what a command does, and then asks for whatever it needs.
 pub(crate) fn ask(app: &mut App, line: &str) {
-    let judgement = app
+    let classification = app
         .interactive
         .select(line, &app.registry)
-        .judgement
+        .classification
         .clone();
-    if TypedCommand::is_push(&judgement) {
-        let id = plan_push(app, &judgement);
-        app.modal = Some(Modal::PlanningPush(id, Box::new(judgement)));
+    if TypedCommand::is_push(&classification) {
+        let id = plan_push(app, &classification);
+        app.modal = Some(Modal::PlanningPush(id, Box::new(classification)));
         return;
     }
-    let assessment = assess(app, &judgement);
-    on_assessed(app, judgement, assessment);
+    let assessment = assess(app, &classification);
+    on_assessed(app, classification, assessment);
 }
 
 /// Starts the dry run if the command has one.
-pub(super) fn on_assessed(app: &mut App, judgement: Judgement, assessment: Assessment) {
+pub(super) fn on_assessed(app: &mut App, classification: Classification, assessment: Assessment) {
     if let Some(refusal @ Refusal::Elsewhere(..)) = assessment.refusal() {
-        notify_with_rules(app, Some(format!("not run: {refusal}")), &judgement.line);
+        notify_with_rules(
+            app,
+            Some(format!("not run: {refusal}")),
+            &classification.line,
+        );
         return;
     }
-    let change = change_of(app, judgement, assessment, DryRun::None);
+    let change = change_of(app, classification, assessment, DryRun::None);
 
     let TypedCommand {
-        judgement,
+        classification,
         assessment,
     } = change.work();
     match assessment.plan() {
         Some(plan)
             if !change.runs_unasked(&app.glass, app.now)
-                || assessment.depends_on_preflight(judgement) =>
+                || assessment.depends_on_preflight(classification) =>
         {
             start_dry_run(app, plan.clone(), None);
         }
@@ -223,14 +227,14 @@ pub(super) fn on_preflighted(app: &mut App, plan: OperationPlan, dry_run: DryRun
         return;
     };
     let assessment = Assessment::Planned(Box::new(plan));
-    let change = change_of(app, launch.judgement.clone(), assessment, dry_run);
+    let change = change_of(app, launch.classification.clone(), assessment, dry_run);
     review(app, change);
 }
 
 /// Opens the dialog, unless the command is approved.
 fn review(app: &mut App, change: Change<TypedCommand>) {
     if change.runs_unasked(&app.glass, app.now) {
-        notify_with_rules(app, None, &change.work().judgement.line);
+        notify_with_rules(app, None, &change.work().classification.line);
         if app.requests.is_open() {
             return app.notify(NEEDS_CONFIRMATION);
         }
@@ -241,18 +245,18 @@ fn review(app: &mut App, change: Change<TypedCommand>) {
     let needs = change.needs().clone();
     let mut dialog = ConfirmDialog::new(app, change.any(Work::Command), Opener::User);
     if command.assessment.plan().is_none() {
-        let judgement = &command.judgement;
+        let classification = &command.classification;
         let can_be_approved = needs.can_be_approved
             && needs.confirmation
             && !app.requests.is_open()
-            && broken_rules(&judgement.line, &app.profile.command_rules).is_empty();
+            && broken_rules(&classification.line, &app.profile.command_rules).is_empty();
         let pattern = if can_be_approved {
-            learnable(&judgement.line, &app.registry)
+            learnable(&classification.line, &app.registry)
         } else {
             None
         };
         dialog.approval = pattern.map(|pattern| (pattern, false));
-        dialog.id = edit::update::find_for_command(app, judgement).unwrap_or(dialog.id);
+        dialog.id = edit::update::find_for_command(app, classification).unwrap_or(dialog.id);
     }
     let launch = app.interactive.launches.last();
     if launch.is_some_and(|launch| launch.terminal == Some(TerminalUse::Shell)) {
@@ -265,10 +269,10 @@ fn review(app: &mut App, change: Change<TypedCommand>) {
 }
 
 /// Requests the plan of a typed push. Returns the ID of the request.
-fn plan_push(app: &mut App, judgement: &Judgement) -> u64 {
+fn plan_push(app: &mut App, classification: &Classification) -> u64 {
     let id = app.next_id();
     let inventory = Box::new(app.inventory.clone());
-    let request = Job::PlanPush(id, inventory, Box::new(judgement.clone()));
+    let request = Job::PlanPush(id, inventory, Box::new(classification.clone()));
     app.outbox.push(request);
     id
 }
@@ -276,9 +280,9 @@ fn plan_push(app: &mut App, judgement: &Judgement) -> u64 {
 /// Continues with the plan of a typed push. Without one, it has its whole reach.
 pub(crate) fn on_push_planned(app: &mut App, id: u64, found: Option<Assessment>) {
     match app.modal.take() {
-        Some(Modal::PlanningPush(awaited, judgement)) if awaited == id => {
-            let assessment = found.unwrap_or_else(|| assess(app, &judgement));
-            on_assessed(app, *judgement, assessment);
+        Some(Modal::PlanningPush(awaited, classification)) if awaited == id => {
+            let assessment = found.unwrap_or_else(|| assess(app, &classification));
+            on_assessed(app, *classification, assessment);
         }
 
         other => {

@@ -50,7 +50,7 @@ pub(crate) fn on_planned(app: &mut App, id: u64, current: Result<Work, String>) 
         Ok(None) => confirm(app, dialog),
         Ok(Some(Work::Operation(plan))) => start_dry_run(app, *plan, dialog.opener.into_detour()),
         Ok(Some(Work::Command(typed))) => {
-            command::on_assessed(app, typed.judgement, typed.assessment)
+            command::on_assessed(app, typed.classification, typed.assessment)
         }
         Ok(Some(Work::Git(plan))) => open(app, plan.into_change().any(Work::Git), dialog.opener),
         Err(reason) => {

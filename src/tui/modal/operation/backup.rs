@@ -79,10 +79,10 @@ pub(in crate::tui::modal) fn return_to(app: &mut App, change: LeftChange) {
             request_action(app, request);
         }
         LeftChange::Command(line) => {
-            let judgement = judge_line(&line, &app.registry);
+            let classification = judge_line(&line, &app.registry);
             let inventory = command::inventory_for_commands(app);
-            let assessment = Assessment::of(&judgement, &inventory, &app.profile, app.now);
-            if assessment.needs(&judgement).confirmation {
+            let assessment = Assessment::of(&classification, &inventory, &app.profile, app.now);
+            if assessment.needs(&classification).confirmation {
                 return command::ask(app, &line);
             }
             app.notify(

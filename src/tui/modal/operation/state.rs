@@ -112,7 +112,7 @@ impl LeftChange {
                     plan.snapshot_name().cloned(),
                 ))
             }
-            Work::Command(command) => Some(Self::Command(command.judgement.line)),
+            Work::Command(command) => Some(Self::Command(command.classification.line)),
 
             Work::Git(_) => None,
         }

@@ -18,8 +18,8 @@ use serde_json::{Value, json};
 use super::{claim, cluster, has_impact, losses, object};
 
 pub fn planned(inventory: &Inventory, line: &str) -> Result<OperationPlan, Refusal> {
-    let judgement = judge_line(line, &Registry::default());
-    let plan = plan_command(&judgement, inventory, &Profile::default(), Time::now());
+    let classification = judge_line(line, &Registry::default());
+    let plan = plan_command(&classification, inventory, &Profile::default(), Time::now());
     plan.unwrap_or_else(|| panic!("no plan for {line}"))
 }
 

@@ -87,7 +87,7 @@ fn losses(plan: &OperationPlan) -> Vec<&str> {
     let lost = plan
         .impact
         .iter()
-        .filter(|line| line.weight == ImpactLevel::Loss);
+        .filter(|line| line.level == ImpactLevel::Loss);
     lost.map(|line| &*line.text).collect()
 }
 

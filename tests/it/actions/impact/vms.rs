@@ -339,7 +339,7 @@ fn a_start_or_stop_says_how_the_run_strategy_changes() {
     let vm = |run: &str| Guest::new("a", run, "None");
     let once = line(vm("Once"), Operation::Vm(VmOperation::Stop)).unwrap();
     assert!(once.text.contains("from Once to Halted. Once is lost"));
-    assert_eq!(once.weight, ImpactLevel::Caution);
+    assert_eq!(once.level, ImpactLevel::Caution);
     let always = line(vm("Always"), Operation::Vm(VmOperation::Stop)).unwrap();
     assert!(always.text.ends_with("from Always to Halted"));
     let halted = line(

@@ -71,11 +71,11 @@ pub fn impact(
 }
 
 #[track_caller]
-pub fn assert_impact(lines: &[ImpactLine], weight: ImpactLevel, text: &str) {
+pub fn assert_impact(lines: &[ImpactLine], level: ImpactLevel, text: &str) {
     let found = lines
         .iter()
-        .any(|line| line.weight == weight && line.text.contains(text));
-    assert!(found, "no {weight:?} `{text}` in {lines:#?}");
+        .any(|line| line.level == level && line.text.contains(text));
+    assert!(found, "no {level:?} `{text}` in {lines:#?}");
 }
 
 /// Nodes `n1` to `nN`, and other objects.

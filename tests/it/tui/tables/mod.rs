@@ -404,7 +404,7 @@ fn timeline_action_opens_its_journal_record() {
     let at = "2026-01-02T03:04:05Z".parse().unwrap();
     let action = TimedChange {
         at,
-        kind: ChangeKind::Deed,
+        kind: ChangeKind::Action,
         object: ObjectRef::new("Deployment", "media", "sonarr"),
         what: "oc scale deploy/sonarr --replicas=0 by sigtom (too loud): done".into(),
     };

@@ -46,9 +46,9 @@ pub fn application(name: &str) -> ObjectRef {
 
 /// Asserts that the plan's impact has a line of this level that contains `text`.
 #[track_caller]
-pub fn assert_impact(plan: &OperationPlan, weight: ImpactLevel, text: &str) {
+pub fn assert_impact(plan: &OperationPlan, level: ImpactLevel, text: &str) {
     let mut lines = plan.impact.iter();
-    let found = lines.any(|line| line.weight == weight && line.text.contains(text));
+    let found = lines.any(|line| line.level == level && line.text.contains(text));
     assert!(found, "{text:?} in {:#?}", plan.impact);
 }
 

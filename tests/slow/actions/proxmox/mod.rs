@@ -102,8 +102,8 @@ fn planned(
 
 /// Returns the plan of a typed command.
 fn typed(inventory: &Inventory, line: &str) -> OperationPlan {
-    let judgement = judge_line(line, &Registry::default());
-    let plan = plan_command(&judgement, inventory, &Profile::default(), Time::now());
+    let classification = judge_line(line, &Registry::default());
+    let plan = plan_command(&classification, inventory, &Profile::default(), Time::now());
     plan.unwrap().unwrap()
 }
 

@@ -48,8 +48,8 @@ fn fixtures() -> PathBuf {
 }
 
 fn is_read_only(program: &str, line: &str) -> bool {
-    let judgement = judge_line(&format!("{program} {line}"), &Registry::default());
-    judgement.verdict == Verdict::Allowed && judgement.tier == Tier::Observe
+    let classification = judge_line(&format!("{program} {line}"), &Registry::default());
+    classification.verdict == Verdict::Allowed && classification.tier == Tier::Observe
 }
 
 /// The calls to run, each without its program.

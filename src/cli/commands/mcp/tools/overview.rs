@@ -65,7 +65,7 @@ impl ReadTool for Policy {
         let inventory = snapshot.inventory.clone();
         let reader = snapshot.reader();
         Ok(policy::text(&Located {
-            judgement: evaluate(&call.ctx, inventory, reader, namespace, snapshot.now).await,
+            evaluation: evaluate(&call.ctx, inventory, reader, namespace, snapshot.now).await,
             sources: Vec::new(),
         }))
     }

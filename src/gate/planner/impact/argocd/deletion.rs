@@ -142,13 +142,13 @@ pub(in crate::gate::planner::impact) fn of_possible(
     let reaches_pvcs = plan.deleted_pvcs().count() > pvcs;
     let mut added = plan.impact.split_off(existing_lines);
     plan.tier = tier;
-    if !reaches_pvcs && added.iter().all(|line| line.weight != ImpactLevel::Loss) {
+    if !reaches_pvcs && added.iter().all(|line| line.level != ImpactLevel::Loss) {
         return;
     }
     added.retain(|line| !plan.impact.contains(line));
     for line in added
         .iter_mut()
-        .filter(|line| line.weight == ImpactLevel::Loss)
+        .filter(|line| line.level == ImpactLevel::Loss)
     {
         line.prepend("at risk: ");
     }

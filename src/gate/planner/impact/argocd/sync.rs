@@ -140,7 +140,7 @@ fn of_pruning(
     let extra = format!("no longer in Git: {}", names(deploy.to_prune(cx)));
     let prunes_itself = deploy.app.auto_sync.is_some_and(|auto| auto.prune);
     plan.prunes_nothing |= deploy.flags.prune && count == 0;
-    let (weight, text) = match (deploy.flags.prune, count) {
+    let (level, text) = match (deploy.flags.prune, count) {
         (true, 0) if deploy.preview.pushed.is_none() => {
             (ImpactLevel::Plain, "there is nothing to prune".to_owned())
         }
@@ -159,7 +159,7 @@ fn of_pruning(
             format!("{count} {is} kept, though {extra}"),
         ),
     };
-    plan.add_impact(weight, text);
+    plan.add_impact(level, text);
 }
 
 /// Adds the resources that a sync waiting for approval prunes.

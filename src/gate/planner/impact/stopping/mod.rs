@@ -46,7 +46,7 @@ pub(super) fn of_pod(
 ) -> Vec<Predicted> {
     of_volumes(plan, cx, &[pod]);
     // `insight::vm_fate` says what becomes of a VM
-    if pod.meta.carries_machine() && !cx.deletes_controllers_of(&pod.meta) {
+    if pod.meta.runs_vm() && !cx.deletes_controllers_of(&pod.meta) {
         return Vec::new();
     }
     let replaced = replacement::of(plan, cx, pod, forecast);

@@ -52,11 +52,11 @@ pub(in crate::gate::planner::impact) fn of_vmi_deletion(
         return of_disruption(plan, cx, vmi, Disruption::VmiDeletion);
     }
     let after = after_shutdown(cx.inventory, vmi, Disruption::VmiDeletion);
-    let weight = match after {
+    let level = match after {
         AfterShutdown::StaysOff(_) => ImpactLevel::Plain,
         _ => ImpactLevel::Caution,
     };
-    plan.add_impact(weight, format!("its guest has ended, and the VM {after}"));
+    plan.add_impact(level, format!("its guest has ended, and the VM {after}"));
 }
 
 fn of_disruption(
@@ -69,12 +69,12 @@ fn of_disruption(
     if matches!(fate, Fate::Migrates) && !placement::of_evacuation(plan, cx, vmi) {
         return;
     }
-    let weight = match fate {
+    let level = match fate {
         Fate::Migrates | Fate::Blocks(_) | Fate::WaitsForController => ImpactLevel::Caution,
         Fate::ShutsDown(_) | Fate::Unknown { .. } => ImpactLevel::Loss,
     };
-    plan.add_impact(weight, format!("the VM {fate}"));
-    if weight == ImpactLevel::Loss && cx.targets.len() == 1 {
+    plan.add_impact(level, format!("the VM {fate}"));
+    if level == ImpactLevel::Loss && cx.targets.len() == 1 {
         plan.loss = Loss::Of(GUEST_STATE);
     }
     let undo = match fate {

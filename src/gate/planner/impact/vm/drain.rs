@@ -41,7 +41,7 @@ fn drained(cx: &ImpactContext<'_>, vmi: &Vmi, forecast: &Forecast) -> DrainedVm 
     let pod = placement::launcher(cx, vmi).map(|pod| pod.meta.key.clone());
     let target = pod.as_ref().and_then(|pod| forecast.placement(pod));
     let fate = fate(cx.inventory, vmi, Disruption::Eviction);
-    let (weight, blocks, text) = match (&fate, target) {
+    let (level, blocks, text) = match (&fate, target) {
         (Fate::Blocks(reason), _) => (
             Loss,
             true,
@@ -91,7 +91,7 @@ fn drained(cx: &ImpactContext<'_>, vmi: &Vmi, forecast: &Forecast) -> DrainedVm 
         (Fate::Unknown { .. }, _) => (Loss, true, fate.to_string()),
     };
     let key = &vmi.meta.key;
-    let line = ImpactLine::new(weight, format!("VM {key} {text}"));
+    let line = ImpactLine::new(level, format!("VM {key} {text}"));
     let line = match (&fate, target) {
         (Fate::Blocks(_), _) => line
             .with_brief(format!(

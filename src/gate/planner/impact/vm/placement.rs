@@ -71,7 +71,7 @@ fn of_target(
     let Some(found) = forecast.placement(&pod.meta.key) else {
         return true;
     };
-    let (weight, text) = match found {
+    let (level, text) = match found {
         PodPlacement::On(target) => (ImpactLevel::Plain, format!("and fits on {target}")),
         PodPlacement::Tight(reason) => (
             ImpactLevel::Caution,
@@ -88,7 +88,7 @@ fn of_target(
             return false;
         }
     };
-    plan.add_impact(weight, format!("it runs on {node}, {text}"));
+    plan.add_impact(level, format!("it runs on {node}, {text}"));
     placement::of_forecast(plan, &forecast);
     placement::of_limits(plan);
     true

@@ -46,7 +46,7 @@ pub(in crate::gate) fn of_request(
 /// The effect of a request on the guest.
 fn effect(request: VmRequest, has_guest: bool, may_fit: bool) -> ImpactLine {
     use ImpactLevel::{Caution, Plain};
-    let (weight, text, plural) = match (request, has_guest, may_fit) {
+    let (level, text, plural) = match (request, has_guest, may_fit) {
         (VmRequest::Start, _, true) | (VmRequest::Restart, false, true) => {
             (Plain, "the VM boots", "boot")
         }
@@ -81,7 +81,7 @@ fn effect(request: VmRequest, has_guest: bool, may_fit: bool) -> ImpactLine {
             "live-migrate to another node; they may pause briefly",
         ),
     };
-    ImpactLine::new(weight, text).with_plural(plural)
+    ImpactLine::new(level, text).with_plural(plural)
 }
 
 /// Adds the change of the run strategy that comes with a start or a stop.

@@ -61,7 +61,7 @@ pub(crate) fn server(cx: &mut Context<'_>) {
             oom_killed(cx, &running);
             let namespace = running.meta.namespace();
             let name = running.meta.name();
-            for (key, _) in cx.case.logs.of_pod(namespace, name) {
+            for (key, _) in cx.input.logs.of_pod(namespace, name) {
                 controller_logs::quote(cx, "log:argocd", key);
             }
         }

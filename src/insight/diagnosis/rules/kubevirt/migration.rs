@@ -257,7 +257,7 @@ fn evacuation(cx: &mut Context<'_>, vmi: &Vmi) -> bool {
     let holds_up_drain = inventory
         .nodes
         .find("", &vmi.node)
-        .is_some_and(|node| node.unschedulable && !node_update::is_on_time(node, cx.case.now));
+        .is_some_and(|node| node.unschedulable && !node_update::is_on_time(node, cx.input.now));
     let cause = causes::VM_EVACUATION_EXTERNAL;
     let level = confidence::STRONG;
     let fault = is_late || holds_up_drain;

@@ -289,7 +289,7 @@ pub(crate) fn handler(cx: &mut Context<'_>, object: &ObjectRef, scheduling: Vec<
         .nodes
         .iter()
         .filter(|node| node.meta.labels.is("kubevirt.io/schedulable", "false"))
-        .filter(|node| !node_update::is_rebooting(node, cx.case.now))
+        .filter(|node| !node_update::is_rebooting(node, cx.input.now))
         .map(|node| node.meta.key.name.to_string())
         .collect();
     if unschedulable_nodes.is_empty() {

@@ -37,7 +37,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, node: &Node) -> bool {
     } else {
         cordon(cx, node) | stuck
     };
-    fault | (!node_update::is_rebooting(node, cx.case.now) && virt_handler(cx, node))
+    fault | (!node_update::is_rebooting(node, cx.input.now) && virt_handler(cx, node))
 }
 
 /// Reports the VMs that were evicted from a node and do not get off it.

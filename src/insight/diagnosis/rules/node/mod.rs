@@ -207,7 +207,7 @@ fn certificate_rejected(cx: &mut Context<'_>, node: &Node) -> Option<Evidence> {
 pub(crate) fn examine(cx: &mut Context<'_>, node: &Node) -> bool {
     let object = node.reference();
     let conditions = node.conditions.as_slice();
-    if !conditions.holds("Ready") && node_update::is_rebooting(node, cx.case.now) {
+    if !conditions.holds("Ready") && node_update::is_rebooting(node, cx.input.now) {
         cx.skip("Conditions", "the node is rebooting for its update");
         return update::examine(cx, node);
     }

@@ -27,8 +27,8 @@ pub(crate) fn examine(cx: &mut Context<'_>, node: &Node, object: &ObjectRef) -> 
         );
         return false;
     }
-    let profile = cx.case.profile;
-    let load = capacity::blade(cx.inventory(), profile, node);
+    let profile = cx.input.profile;
+    let load = capacity::of_node(cx.inventory(), profile, node);
     // the requests of some pods can exceed the threshold, but cannot prove that it is kept
     if load.level == Level::Ok
         && let Some(reason) = capacity::uncounted_pods(cx.inventory())
@@ -128,7 +128,7 @@ fn display_name(cx: &Context<'_>, pod: &Pod) -> String {
 
 /// Whether a pod can move to another node. Per-node pods and non-migratable VMs cannot.
 fn is_movable(cx: &Context<'_>, pod: &Pod) -> bool {
-    let vm = cx.inventory().machine_of(pod);
+    let vm = cx.inventory().vmi_of(pod);
     !pod.stays_with_node() && vm.is_none_or(|vmi| vmi.immobile().is_empty())
 }
 

@@ -25,7 +25,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, node: &Node) -> bool {
     };
     let quotes = [REASON, STATE, DESIRED_CONFIG].iter().map(quote);
     let evidence: Vec<Evidence> = quotes.filter(|item| !item.quote.is_empty()).collect();
-    if node_update::is_on_time(node, cx.case.now) {
+    if node_update::is_on_time(node, cx.input.now) {
         cx.pass("the node is being updated", annotation(STATE));
         cx.report(Finding::note(causes::NODE_UPDATING, &object).evidence(evidence));
     } else if node_update::has_failed(node) {
@@ -47,5 +47,5 @@ pub(crate) fn examine(cx: &mut Context<'_>, node: &Node) -> bool {
             .facts(&facts);
         cx.report(finding);
     }
-    !node_update::is_on_time(node, cx.case.now)
+    !node_update::is_on_time(node, cx.input.now)
 }

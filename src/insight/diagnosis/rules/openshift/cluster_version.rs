@@ -58,7 +58,7 @@ pub(crate) fn leave_to_operator(cx: &mut Context<'_>, subject: &ObjectRef) -> bo
         .collect();
     let is_failing = |operator: &Custom| {
         matches!(
-            status::of(inventory, operator, cx.case.now),
+            status::of(inventory, operator, cx.input.now),
             Status::Failing(_)
         )
     };

@@ -40,7 +40,7 @@ pub(crate) fn read(
 ) -> bool {
     let before = cx.findings.mark();
     let keys = [true, false].map(|previous| LogKey::of(&pod.meta.key, &status.name, previous));
-    let logs = cx.case.logs;
+    let logs = cx.input.logs;
     let unfetched = keys
         .iter()
         .filter(|key| logs.at(key).is_none() && has_log(status, key.previous));
@@ -152,7 +152,7 @@ const fn has_log(status: &ContainerStatus, previous: bool) -> bool {
 /// Explains why no line of a container's log can be quoted.
 fn no_quote_reason(cx: &Context<'_>, pod: &Pod, status: &ContainerStatus) -> String {
     let log = |previous| {
-        cx.case
+        cx.input
             .logs
             .at(&LogKey::of(&pod.meta.key, &status.name, previous))
     };

@@ -136,7 +136,7 @@ fn report(
     if matches!(kind, "" | "timeout" | "timing") && !log_explains && (end.is_none() || was_stopped)
     {
         let is_starting = name == "startup" || kind == "timing" || end.is_none();
-        let runbook = cx.case.runbooks.get(&id);
+        let runbook = cx.input.runbooks.get(&id);
         let cause = runbook.map_or(&*id, |runbook| &*runbook.cause);
         throttling::behind_probe(cx, pod, status, failure, is_starting, cause);
     }

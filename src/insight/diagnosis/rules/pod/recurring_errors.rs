@@ -64,7 +64,7 @@ fn is_callers_fault(cx: &mut Context<'_>, server: &Pod, error: &Repeated) -> boo
         return false;
     }
     let namespace = server.meta.namespace();
-    let logs = cx.case.logs;
+    let logs = cx.input.logs;
     let client = logs.in_namespace(namespace).find_map(|key| {
         let client = cx.inventory().pods.find(namespace, &key.pod)?;
         let digest = cx.digest(key)?;

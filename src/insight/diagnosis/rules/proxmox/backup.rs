@@ -43,7 +43,7 @@ pub(super) fn examine(cx: &mut Context<'_>, guest: &Guest, state: &PveState, own
     evidence.push(task::status_evidence(last));
     evidence.push(history(guest, &failures));
     storage::examine_target(cx, guest, state, reason);
-    let hardware = components(state, &guest.node, cx.case.profile);
+    let hardware = components(state, &guest.node, cx.input.profile);
     let explains = |found: &Finding| match &*found.cause {
         causes::GUEST_LOCKED => reason.contains("lock"),
         causes::PVE_STORAGE_OFFLINE | causes::PVE_STORAGE_FULL => {

@@ -348,14 +348,14 @@ pub(crate) mod tests {
     ) -> Diagnosis {
         let mut inventory = Inventory::new();
         inventory.apply(Update::Proxmox("pve".into(), Arc::new(state)));
-        let case = DiagnosisInput {
+        let input = DiagnosisInput {
             inventory: &inventory,
             logs: &LogBook::new(),
             runbooks: &Runbooks::new(bundled_runbooks().unwrap()),
             profile: &Profile::default(),
             now: time(NOW),
         };
-        diagnose(&case, &ObjectRef::new(kind, "pve", name)).unwrap()
+        diagnose(&input, &ObjectRef::new(kind, "pve", name)).unwrap()
     }
 
     pub(in crate::insight::diagnosis) fn first(found: &Diagnosis) -> &str {

@@ -18,7 +18,7 @@ pub(super) fn examine(cx: &mut Context<'_>, state: &PveState, node: &PveNode) ->
     for (what, reason) in unread_components(node) {
         cx.unknown(format!("the {what} were not checked"), reason.as_str());
     }
-    let all = components(state, &node.name, cx.case.profile);
+    let all = components(state, &node.name, cx.input.profile);
     for component in &all {
         check(cx, component);
     }
@@ -40,7 +40,7 @@ pub(super) fn faulty_pool_of(
     if !matches!(&*storage.kind, "zfspool" | "lvmthin") {
         return None;
     }
-    let mut all = components(state, &storage.node, cx.case.profile).into_iter();
+    let mut all = components(state, &storage.node, cx.input.profile).into_iter();
     let Some(pool) = all.find(|pool| storage.pool.as_ref() == Some(&pool.name)) else {
         let title = format!("the pool of storage {} was not checked", storage.name);
         cx.unknown(title, "it is not among the pools that were read");

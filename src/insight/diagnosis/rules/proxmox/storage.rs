@@ -184,7 +184,7 @@ fn low_on_space(cx: &mut Context<'_>, storage: &PveStorage) -> Option<(Fill, Lev
         cx.unknown(title, "its host reports no size");
         return None;
     };
-    let bounds = &cx.case.profile.thresholds;
+    let bounds = &cx.input.profile.thresholds;
     let warning = bounds.storage_warning;
     let critical = bounds.storage_critical;
     let level = Level::of(Some(fill.share()), warning, critical);

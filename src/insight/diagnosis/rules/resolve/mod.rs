@@ -137,7 +137,7 @@ fn is_quote(item: &Evidence, error: &Signal) -> bool {
 
 /// Whether a lead says more exactly what a finding says.
 fn covers(cx: &Context<'_>, lead: &Lead, found: &Finding) -> bool {
-    let runbook = cx.case.runbooks.get(lead.runbook);
+    let runbook = cx.input.runbooks.get(lead.runbook);
     runbook.is_some_and(|runbook| runbook.cause == found.cause)
         || lead.decides.contains(&&*found.cause)
 }

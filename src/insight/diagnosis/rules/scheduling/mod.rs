@@ -88,11 +88,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod) {
     }
     let before = cx.findings.mark();
     let is_migrating = |vmi: &Vmi| migration::has_source(vmi, &workloads::launcher_pods(cx, vmi));
-    if let Some(vmi) = cx
-        .inventory()
-        .machine_of(pod)
-        .filter(|vmi| is_migrating(vmi))
-    {
+    if let Some(vmi) = cx.inventory().vmi_of(pod).filter(|vmi| is_migrating(vmi)) {
         return migration::unschedulable_target(cx, vmi, pod);
     }
     match scheduler_message(cx, pod) {

@@ -41,12 +41,12 @@ pub(super) fn is_being_issued(cx: &Context<'_>, object: &Custom) -> bool {
     is_recent
         && !failed_before
         && !issuance::has_failed(cx, object)
-        && lapse(object, cx.case.now).is_none()
+        && lapse(object, cx.input.now).is_none()
 }
 
 /// Returns the field with the date that has passed, and says how long ago that was.
 fn overdue(cx: &Context<'_>, object: &Custom) -> Option<(&'static str, String)> {
-    Some(match lapse(object, cx.case.now)? {
+    Some(match lapse(object, cx.input.now)? {
         Lapse::Expired(ended) => ("notAfter", format!("expired {} ago", span(cx.age(ended)))),
         Lapse::Overdue(due) => (
             "renewalTime",

@@ -58,7 +58,7 @@ pub(super) fn examine_part(cx: &mut Context<'_>, part: &Custom) -> Option<bool> 
 /// Examines a failing Order whose Certificate is not known through its Challenges.
 fn examine_alone(cx: &mut Context<'_>, part: &Custom) -> Option<bool> {
     let is_failing = matches!(
-        status::of(cx.inventory(), part, cx.case.now),
+        status::of(cx.inventory(), part, cx.input.now),
         status::Status::Failing(_)
     );
     if part.kind != "Order" || !is_failing {

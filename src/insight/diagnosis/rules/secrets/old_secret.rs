@@ -95,7 +95,7 @@ fn of_writer(cx: &Context<'_>, writer: &Custom) -> Option<String> {
         if !cx.is_newer_than(end, 0) {
             return Some(format!("certificate {name} expired on {date}"));
         }
-        let days = counted(end.duration_since(cx.case.now).as_secs() / DAY, "day");
+        let days = counted(end.duration_since(cx.input.now).as_secs() / DAY, "day");
         return Some(format!(
             "certificate {name} is valid until {date} ({days} left)"
         ));

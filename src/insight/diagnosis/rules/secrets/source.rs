@@ -209,7 +209,7 @@ fn similar_source(cx: &Context<'_>, wanted: &ObjectRef) -> Option<String> {
 
 /// Examines a store or an issuer that reports a problem. Returns `None` if it reports none.
 pub(super) fn examine(cx: &mut Context<'_>, source: &Custom) -> Option<bool> {
-    let Status::Failing(problems) = status::of(cx.inventory(), source, cx.case.now) else {
+    let Status::Failing(problems) = status::of(cx.inventory(), source, cx.input.now) else {
         return None;
     };
     custom_resource::record_problems(cx, source, &problems);

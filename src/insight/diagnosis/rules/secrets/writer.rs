@@ -39,7 +39,7 @@ impl State {
         if is_certificate && certificate::is_being_issued(cx, object) {
             return Self::Starting;
         }
-        let status = status::of(cx.inventory(), object, cx.case.now);
+        let status = status::of(cx.inventory(), object, cx.input.now);
         let mut problems = match &status {
             Status::Failing(problems) => problems.clone(),
             Status::Progressing => Vec::from_iter(repeated_failure(cx, object)),

@@ -46,7 +46,7 @@ pub(crate) fn probes(cx: &mut Context<'_>, class: &StorageClass) {
 
 /// Texts that may name the backend: profile, StorageClass parameters and evidence so far.
 fn backend_mentions(cx: &Context<'_>, class: &StorageClass) -> Vec<String> {
-    let facts = cx.case.profile.storage.get(&*class.meta.key.name);
+    let facts = cx.input.profile.storage.get(&*class.meta.key.name);
     let parameters = class.parameters.iter().map(|(_, value)| value.to_string());
     let unreachable = cx
         .findings

@@ -102,7 +102,7 @@ impl<'a> Request<'a> {
                     continue;
                 }
                 let key = LogKey::of(&pod.meta.key, &container.name, false);
-                match cx.case.logs.at(&key) {
+                match cx.input.logs.at(&key) {
                     Some(Ok(_)) => self.read(cx, pod, &key, &mut errors),
                     Some(Err(reason)) => {
                         cx.unknown(
@@ -172,7 +172,7 @@ impl<'a> Request<'a> {
             .own
             .last()
             .filter(|last| last.log.as_ref() == Some(key));
-        if let Some((last, Ok(log))) = last.zip(cx.case.logs.at(key)) {
+        if let Some((last, Ok(log))) = last.zip(cx.input.logs.at(key)) {
             let lines = self.attempt(log, &last.text).into_iter();
             errors.record = lines.map(|line| signal(&line).evidence()).collect();
         }

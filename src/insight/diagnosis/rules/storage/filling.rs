@@ -14,7 +14,7 @@ use crate::{
 
 /// Reports a PVC or storage that is full or will be within days. Returns whether it is.
 pub(crate) fn examine(cx: &mut Context<'_>, store: &Store, object: &ObjectRef) -> bool {
-    let forecast = trends::forecast(cx.inventory(), store, cx.case.now);
+    let forecast = trends::forecast(cx.inventory(), store, cx.input.now);
     let Some(forecast) = forecast.filter(|forecast| forecast.urgency() > Level::Ok) else {
         return false;
     };

@@ -28,7 +28,7 @@ const MAX_NAMED: usize = 4;
 /// waits. The errors that quote the guard then say nothing more.
 pub(crate) fn examine_app(cx: &mut Context<'_>, app: &App) -> Option<bool> {
     let is_only_reason = app.operation.as_ref().is_some_and(is_only_refused);
-    let Some(wait) = Wait::of_app(cx.inventory(), app, cx.case.now) else {
+    let Some(wait) = Wait::of_app(cx.inventory(), app, cx.input.now) else {
         let is_over = app.meta.deleting.is_none() && unfinished_sync(app).is_none();
         return (is_only_reason && is_over).then_some(false);
     };
@@ -46,13 +46,13 @@ pub(crate) fn examine_app(cx: &mut Context<'_>, app: &App) -> Option<bool> {
 
 /// Examines a Terminating namespace. Returns whether it waits.
 pub(super) fn examine_namespace(cx: &mut Context<'_>, namespace: &Namespace) -> bool {
-    let wait = Wait::of_namespace(cx.inventory(), namespace, cx.case.now);
+    let wait = Wait::of_namespace(cx.inventory(), namespace, cx.input.now);
     wait.inspect(|wait| report(cx, wait)).is_some()
 }
 
 /// Examines an object that may be deleted in the foreground. Returns whether it waits.
 pub(crate) fn examine_owner(cx: &mut Context<'_>, owner: &Object) -> bool {
-    let wait = Wait::of_owner(cx.inventory(), owner.meta(), cx.case.now);
+    let wait = Wait::of_owner(cx.inventory(), owner.meta(), cx.input.now);
     let is_late = |wait: &Wait<'_>| {
         wait.needs_keeping() || cx.is_terminating_for(owner.meta(), DELETION_GRACE)
     };
@@ -68,12 +68,12 @@ pub(crate) fn examine_subject(cx: &mut Context<'_>, subject: &Object) -> bool {
         Object::Claim(pvc)
             if is_exposed(inventory, pvc) && terminating_namespace(inventory, pvc).is_none() =>
         {
-            Wait::of_pvc(inventory, pvc, cx.case.now)
+            Wait::of_pvc(inventory, pvc, cx.input.now)
         }
         Object::Workload(set) if set.drops_claims && set.current < set.desired => {
             let pvcs = inventory.claims.in_namespace(set.meta.namespace());
             pvcs.filter(|pvc| blocks_pod(set, pvc))
-                .find_map(|pvc| Wait::of_pvc(inventory, pvc, cx.case.now))
+                .find_map(|pvc| Wait::of_pvc(inventory, pvc, cx.input.now))
         }
         _ => None,
     };

@@ -32,7 +32,7 @@ pub(crate) fn full(cx: &mut Context<'_>, claim: &Claim, object: &ObjectRef) {
         return;
     };
     let share = usage.share().unwrap_or_default();
-    let thresholds = &cx.case.profile.thresholds;
+    let thresholds = &cx.input.profile.thresholds;
     cx.expect(
         share < thresholds.storage_critical,
         "the volume has free space",

@@ -33,7 +33,7 @@ const MAX_EXAMINED: usize = 4;
 /// the rule for any custom resource says all that there is to say.
 pub(crate) fn examine(cx: &mut Context<'_>, object: &Arc<Custom>) -> Option<bool> {
     let is_superseded = |cx: &Context<'_>, restore: &Custom| {
-        status::of(cx.inventory(), restore, cx.case.now) == Status::Superseded
+        status::of(cx.inventory(), restore, cx.input.now) == Status::Superseded
     };
     if restores::is_transfer(object) {
         let restore = restores::creator_of(cx.inventory(), &object.meta)?;

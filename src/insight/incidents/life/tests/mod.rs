@@ -221,14 +221,14 @@ impl Day {
         } = self.dump();
         let profile = Profile::default();
         inventory.set_lost_volumes(self.log.lost_volumes());
-        let case = DiagnosisInput {
+        let input = DiagnosisInput {
             inventory: &inventory,
             logs: &logs,
             runbooks: &self.runbooks,
             profile: &profile,
             now,
         };
-        self.scan = Cache::parallel().scan_without_losses(&case, &[]);
+        self.scan = Cache::parallel().scan_without_losses(&input, &[]);
         self.log
             .follow(&mut self.scan, (&inventory, &profile), second == 0, now);
         self.log.watch([now; 2]);

@@ -86,7 +86,7 @@ pub(super) fn examine(
 /// Matches the error of fusermount, which rclone passes on as a notice before it fails.
 fn match_helper_error(cx: &mut Context<'_>, pod: &Pod, status: &ContainerStatus) {
     let signal = log_tail::failure_log(cx, pod, status).and_then(|(key, _)| {
-        let lines = compact::tail(cx.case.logs.at(&key)?.ok()?);
+        let lines = compact::tail(cx.input.logs.at(&key)?.ok()?);
         let error = lines
             .filter_map(|line| line.get(line.find("mount helper error: ")?..))
             .last()?;

@@ -126,7 +126,7 @@ fn witness(
         return None;
     }
     if call.fault == Fault::Limit(Limit::Disk) {
-        let logs = cx.case.logs.in_namespace(namespace);
+        let logs = cx.input.logs.in_namespace(namespace);
         let is_full = |text: &str| text.contains("No space left") && !is_same(text);
         let mut pods = logs.filter_map(|key| inventory.pods.find(namespace, &key.pod));
         return pods.find_map(|pod| logging(cx, pod, is_full));
