@@ -106,7 +106,6 @@ impl Cluster {
 
     /// Returns a line for each built-in kind that was not read in all namespaces, and one for the
     /// skipped files of a dump.
-    #[must_use]
     pub fn not_read(&self) -> Vec<String> {
         let inventory = &self.snapshot.inventory;
         let is_live = self.snapshot.reader().is_some();

@@ -4,7 +4,6 @@
 pub use crate::cli::main;
 
 pub mod changes {
-
     pub mod replan {
         pub use crate::changes::replan::{ServerPlanner, plan_again};
     }
@@ -60,7 +59,7 @@ pub mod insight {
 
     pub mod capacity {
         pub use crate::insight::capacity::{
-            Answer, Forecast, Level, WorkloadRequest, with_reserve,
+            Answer, Forecast, Level, WorkloadRequest, what_if, with_reserve,
         };
     }
 
@@ -123,7 +122,7 @@ pub mod sources {
     }
 
     pub mod dump {
-        pub use crate::sources::dump::{CaptureExtras, Dump, read};
+        pub use crate::sources::dump::{CaptureExtras, Dump, manifests, read};
     }
 
     pub mod kube {

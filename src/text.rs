@@ -29,7 +29,6 @@ pub(crate) fn is_harmful(c: char) -> bool {
 }
 
 /// Returns the text on one line, without any characters that a terminal would interpret.
-#[must_use]
 pub(crate) fn clean(text: &str) -> Cow<'_, str> {
     if text.len() <= MAX_TEXT_BYTES && (is_plain(text) || !text.chars().any(is_harmful)) {
         return Cow::Borrowed(text);
@@ -169,7 +168,6 @@ pub(crate) fn pad(text: &str, cells: usize, right: bool) -> String {
 }
 
 /// Wraps a text into lines of `cells` cells, at spaces if possible and anywhere otherwise.
-#[must_use]
 pub(crate) fn wrap(text: &str, cells: usize) -> Vec<String> {
     breaks(text, cells)
         .into_iter()

@@ -150,7 +150,6 @@ const THREADS: usize = 1;
 const LAB_THREADS: usize = 2;
 
 /// Runs the program and returns its exit code.
-#[must_use]
 pub fn main() -> std::process::ExitCode {
     let (cli, view) = match arguments::parse() {
         Ok(parsed) => parsed,

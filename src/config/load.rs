@@ -9,7 +9,7 @@ use crate::{text::toml_tree, text_file};
 
 /// An error in loading the configuration.
 #[derive(Debug, thiserror::Error)]
-pub enum ConfigError {
+pub(crate) enum ConfigError {
     /// The file cannot be read.
     #[error("{path}: {why}")]
     Read {

@@ -85,7 +85,6 @@ pub struct Paths {
 impl Paths {
     /// Returns the user's directories, or `.redbutton` in the current directory if there is no home
     /// directory.
-    #[must_use]
     pub fn of_user() -> Self {
         let fallback = || PathBuf::from(".redbutton");
         Self {
@@ -95,25 +94,21 @@ impl Paths {
     }
 
     /// The configuration file.
-    #[must_use]
     pub fn config_file(&self) -> PathBuf {
         self.config.join("config.toml")
     }
 
     /// The user's own runbooks.
-    #[must_use]
     pub fn runbooks(&self) -> PathBuf {
         self.config.join("runbooks")
     }
 
     /// The user's own themes.
-    #[must_use]
     pub fn themes(&self) -> PathBuf {
         self.config.join("themes")
     }
 
     /// The log file.
-    #[must_use]
     pub fn log_file(&self) -> PathBuf {
         self.state.join("redbutton.log")
     }
@@ -125,8 +120,7 @@ pub(crate) fn chart_cache() -> Option<PathBuf> {
 }
 
 /// Expands a leading `~/` to the home directory.
-#[must_use]
-pub fn expand(path: &Path) -> PathBuf {
+pub(crate) fn expand(path: &Path) -> PathBuf {
     match (path.strip_prefix("~"), BaseDirs::new()) {
         (Ok(rest), Some(dirs)) => dirs.home_dir().join(rest),
         _ => path.into(),

@@ -151,7 +151,6 @@ impl SecretRef {
     }
 
     /// Describes the location of the secret. The text is safe to display.
-    #[must_use]
     pub fn place(&self) -> String {
         match self {
             Self::Env(name) => format!("environment variable {name}"),

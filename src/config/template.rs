@@ -2,7 +2,7 @@
 
 /// A configuration with every option commented out and explained. Lines that begin with `#: ` are
 /// options; remove the prefix to enable one.
-pub const TEMPLATE: &str = r##"# Configuration of redbutton. Every setting is optional. Remove the "#: " prefix to enable one.
+pub(crate) const TEMPLATE: &str = r##"# Configuration of redbutton. Every setting is optional. Remove the "#: " prefix to enable one.
 # Validate this file with `redbutton config check`; test the backends with `redbutton doctor`.
 
 # neutral, seed-lab, or the path of your own profile (nodes, link speeds, storage, thresholds).

@@ -23,7 +23,6 @@ pub struct HttpUrl(url::Url);
 
 impl HttpUrl {
     /// The address without a trailing slash.
-    #[must_use]
     pub fn as_str(&self) -> &str {
         self.0.as_str().trim_end_matches('/')
     }

@@ -18,7 +18,6 @@ use crate::{
 };
 
 /// Builds the settings of the Kubernetes source from the options and the configuration.
-#[must_use]
 pub(crate) fn kube_settings(ctx: &Ctx) -> KubeSettings {
     KubeSettings {
         kubeconfig: ctx.globals.kubeconfig.clone(),
@@ -41,7 +40,6 @@ pub(crate) enum CredentialsError {
 
 /// Watches every configured Argo CD and Proxmox VE and probes every endpoint, until the returned
 /// set is dropped.
-#[must_use]
 pub(crate) fn follow(ctx: &Ctx, tx: &mpsc::Sender<Update>) -> JoinSet<()> {
     let mut tasks = JoinSet::new();
     for (index, config) in ctx.config.argocd.iter().enumerate() {

@@ -247,7 +247,6 @@ impl Ctx {
     }
 
     /// Returns the reason why all changes are refused, or `None` if changes are allowed.
-    #[must_use]
     pub fn read_only(&self, context: &str) -> Option<ReadOnly> {
         let dump = self.globals.dump.as_ref().map(|_| ReadOnly::Dump);
         dump.or_else(|| self.read_only_by_choice(context))
@@ -303,7 +302,6 @@ impl Ctx {
     }
 
     /// Returns the current time: `--now` if given, otherwise the system clock.
-    #[must_use]
     pub fn now(&self) -> Time {
         self.globals.now.unwrap_or_else(Time::now)
     }

@@ -3,8 +3,7 @@
 use super::Time;
 /// Formats a byte count with a binary unit and at most three significant digits.
 #[allow(clippy::cast_precision_loss)] // display only
-#[must_use]
-pub fn bytes(bytes: u64) -> String {
+pub(crate) fn bytes(bytes: u64) -> String {
     let mut value = bytes as f64;
     for unit in ["B", "Ki", "Mi", "Gi", "Ti", "Pi"] {
         // Values that would round to 1000 use the next unit.
@@ -21,15 +20,13 @@ pub fn bytes(bytes: u64) -> String {
 }
 
 /// Formats a count with a singular or plural noun: `1 pod`, `2 pods`.
-#[must_use]
-pub fn counted<N: std::fmt::Display + PartialEq + From<u8>>(count: N, noun: &str) -> String {
+pub(crate) fn counted<N: std::fmt::Display + PartialEq + From<u8>>(count: N, noun: &str) -> String {
     let suffix = if count == N::from(1) { "" } else { "s" };
     format!("{count} {noun}{suffix}")
 }
 
 /// Joins the first `limit` names and counts the rest: `a, b and 3 more`.
-#[must_use]
-pub fn join_truncated<S: AsRef<str>>(names: &[S], limit: usize) -> String {
+pub(crate) fn join_truncated<S: AsRef<str>>(names: &[S], limit: usize) -> String {
     let first: Vec<&str> = names.iter().take(limit).map(AsRef::as_ref).collect();
     let first = first.join(", ");
     match names.len().saturating_sub(limit) {
@@ -39,8 +36,7 @@ pub fn join_truncated<S: AsRef<str>>(names: &[S], limit: usize) -> String {
 }
 
 /// Formats a duration in one unit.
-#[must_use]
-pub fn seconds(seconds: u64) -> String {
+pub(crate) fn seconds(seconds: u64) -> String {
     match seconds {
         0..120 => format!("{seconds}s"),
         120..7200 => format!("{}m", seconds / 60),

@@ -52,7 +52,6 @@ pub struct Denial {
 
 impl Freshness {
     /// Whether there are rows to show, fresh or not.
-    #[must_use]
     pub const fn has_rows(&self) -> bool {
         matches!(
             self,
@@ -61,7 +60,6 @@ impl Freshness {
     }
 
     /// Whether the data is complete, so that an object missing from it is known not to exist.
-    #[must_use]
     pub const fn is_complete(&self) -> bool {
         matches!(self, Self::Live(_))
     }

@@ -25,7 +25,6 @@ pub struct LogKey {
 
 impl LogKey {
     /// Returns the key of a container's current or previous log.
-    #[must_use]
     pub fn of(pod: &Key, container: &Text, previous: bool) -> Self {
         Self {
             namespace: pod.namespace.clone(),
@@ -146,7 +145,6 @@ fn is_placeholder(text: &str) -> bool {
 
 impl LogBook {
     /// Creates an empty cache.
-    #[must_use]
     pub fn new() -> Self {
         Self::default()
     }
@@ -275,7 +273,6 @@ impl LogBook {
     }
 
     /// Returns the log or the fetch error; `None` if the log was never requested.
-    #[must_use]
     pub fn at(&self, key: &LogKey) -> Option<Result<&str, &str>> {
         self.record(Group::Pod(&key.namespace, &key.pod));
         self.logs
@@ -383,14 +380,12 @@ impl LogBook {
     }
 
     /// Returns the number of available logs.
-    #[must_use]
     pub fn len(&self) -> usize {
         self.recorder.all_logs();
         self.logs.values().filter(|entry| entry.log.is_ok()).count()
     }
 
     /// Whether no log is available.
-    #[must_use]
     pub fn is_empty(&self) -> bool {
         self.len() == 0
     }

@@ -34,8 +34,7 @@ const SECRET_SUFFIXES: [&str; 9] = [
 
 /// Masks the secrets in a command. If quoting makes the end of a value ambiguous, more than the
 /// value is masked.
-#[must_use]
-pub fn masked(command: &str) -> String {
+pub(crate) fn masked(command: &str) -> String {
     let mut secrets = secrets(command);
     secrets.sort_by_key(|secret| secret.start);
     let mut out = String::with_capacity(command.len());
@@ -50,8 +49,7 @@ pub fn masked(command: &str) -> String {
 }
 
 /// Masks the passwords in URLs: `postgres://riven:***@db`.
-#[must_use]
-pub fn without_passwords(text: &str) -> String {
+pub(crate) fn without_passwords(text: &str) -> String {
     let mut parts = text.split("://");
     let mut out = parts.next().unwrap_or_default().to_owned();
     for part in parts {
@@ -70,8 +68,7 @@ pub fn without_passwords(text: &str) -> String {
 }
 
 /// Whether the argument after this one is a secret.
-#[must_use]
-pub fn takes_secret(arg: &str) -> bool {
+pub(crate) fn takes_secret(arg: &str) -> bool {
     arg.starts_with("--") && !arg.contains('=') && is_secret_name(arg)
 }
 

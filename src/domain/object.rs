@@ -19,7 +19,6 @@ macro_rules! objects {
 
         impl Object {
             /// Returns the object's metadata.
-            #[must_use]
             pub fn meta(&self) -> &Meta {
                 match self {
                     $( Self::$kind(object) => &object.meta, )*
@@ -29,7 +28,6 @@ macro_rules! objects {
             }
 
             /// Returns the kind name, such as `Deployment`.
-            #[must_use]
             pub fn kind(&self) -> &str {
                 match self {
                     $( Self::$kind(_) => Kind::$kind.as_str(), )*
@@ -78,7 +76,6 @@ macro_rules! references {
         $(
             impl $noun {
                 /// Returns a reference to the object.
-                #[must_use]
                 pub fn reference(&self) -> ObjectRef {
                     Kind::$noun.at(&self.meta.key)
                 }
@@ -94,7 +91,6 @@ references! {
 
 impl Object {
     /// Returns a reference to the object.
-    #[must_use]
     pub fn reference(&self) -> ObjectRef {
         ObjectRef::at(self.kind(), &self.meta().key)
     }
@@ -102,7 +98,6 @@ impl Object {
 
 impl WorkloadKind {
     /// Returns the corresponding API kind.
-    #[must_use]
     pub const fn kind(self) -> Kind {
         match self {
             Self::Deployment => Kind::Deployment,

@@ -19,7 +19,6 @@ pub struct ProbeState {
 
 impl ProbeState {
     /// The newest result.
-    #[must_use]
     pub fn last(&self) -> Option<&ProbeResult> {
         self.history.last()
     }

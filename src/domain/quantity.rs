@@ -22,19 +22,16 @@ impl Quantity {
     pub const ZERO: Self = Self(0);
 
     /// Creates a quantity from whole units (cores, bytes, pods).
-    #[must_use]
     pub const fn whole(units: i64) -> Self {
         Self(units as i128 * NANOS)
     }
 
     /// Creates a quantity from thousandths of a unit.
-    #[must_use]
     pub const fn from_milli(milli: i64) -> Self {
         Self(milli as i128 * (NANOS / 1000))
     }
 
     /// Creates a quantity from units of 10⁻⁹, such as a container's CPU usage in nanocores.
-    #[must_use]
     pub const fn from_nano(nano: i128) -> Self {
         Self(nano)
     }
@@ -49,39 +46,33 @@ impl Quantity {
     }
 
     /// Returns the amount in units of 10⁻⁹.
-    #[must_use]
     pub const fn nano(self) -> i128 {
         self.0
     }
 
     /// Returns the amount in thousandths, rounded up as the scheduler does.
-    #[must_use]
     pub fn milli(self) -> i64 {
         clamp(ceil_div(self.0, NANOS / 1000))
     }
 
     /// Returns the amount in whole units, rounded up as the API server does.
-    #[must_use]
     pub fn value(self) -> i64 {
         clamp(ceil_div(self.0, NANOS))
     }
 
     /// Returns the amount as a floating-point number of units, for display only.
-    #[must_use]
     #[allow(clippy::cast_precision_loss)] // a bar has fewer than 2^52 cells
     pub fn as_f64(self) -> f64 {
         self.0 as f64 / NANOS as f64
     }
 
     /// Formats the amount as human-readable bytes: `1.5 Gi`.
-    #[must_use]
     pub fn bytes(self) -> String {
         super::bytes(self.value().unsigned_abs())
     }
 
     /// Formats the amount as bytes for a manifest: `300Mi`, `8Gi`. An amount of 10 Mi or more that
     /// no unit divides is rounded down to whole `Mi`.
-    #[must_use]
     pub fn in_manifest(self) -> String {
         let value = self.value();
         let units = [
@@ -101,7 +92,6 @@ impl Quantity {
     }
 
     /// Whether the amount is zero.
-    #[must_use]
     pub const fn is_zero(self) -> bool {
         self.0 == 0
     }
@@ -126,7 +116,6 @@ impl Quantity {
 
     /// Returns this amount as a fraction of `whole` (1.0 is all of it), or `None` if `whole` is
     /// zero.
-    #[must_use]
     pub fn share_of(self, whole: Self) -> Option<f64> {
         (whole.0 != 0).then(|| self.as_f64() / whole.as_f64())
     }
@@ -281,7 +270,6 @@ pub struct ResourceList(Option<std::sync::Arc<[(Text, Quantity)]>>);
 
 impl ResourceList {
     /// Creates a list from pairs in any order.
-    #[must_use]
     pub fn new(mut pairs: Vec<(Text, Quantity)>) -> Self {
         if pairs.is_empty() {
             return Self(None);
@@ -291,7 +279,6 @@ impl ResourceList {
     }
 
     /// Returns the amount of `name`, or `None` if it is not listed.
-    #[must_use]
     pub fn get(&self, name: &str) -> Option<Quantity> {
         let pairs = self.0.as_ref()?;
         let at = pairs.binary_search_by(|(key, _)| (**key).cmp(name)).ok()?;
@@ -300,19 +287,16 @@ impl ResourceList {
     }
 
     /// Returns the amount of `name`, or zero if it is not listed.
-    #[must_use]
     pub fn of(&self, name: &str) -> Quantity {
         self.get(name).unwrap_or_default()
     }
 
     /// CPU in cores.
-    #[must_use]
     pub fn cpu(&self) -> Quantity {
         self.of("cpu")
     }
 
     /// Memory in bytes.
-    #[must_use]
     pub fn memory(&self) -> Quantity {
         self.of("memory")
     }
@@ -326,7 +310,6 @@ impl ResourceList {
     }
 
     /// Whether nothing is listed.
-    #[must_use]
     pub const fn is_empty(&self) -> bool {
         self.0.is_none()
     }

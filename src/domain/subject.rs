@@ -16,7 +16,6 @@ pub struct ObjectRef {
 
 impl ObjectRef {
     /// Creates a reference from a kind, a namespace and a name.
-    #[must_use]
     pub fn new(kind: &str, namespace: &str, name: &str) -> Self {
         Self {
             kind: kind.into(),
@@ -25,7 +24,6 @@ impl ObjectRef {
     }
 
     /// Creates a reference from a key and a kind, which need not be a [`Kind`].
-    #[must_use]
     pub fn at(kind: impl Into<Text>, key: &Key) -> Self {
         Self {
             kind: kind.into(),
@@ -34,13 +32,11 @@ impl ObjectRef {
     }
 
     /// Whether it is a guest of Proxmox VE.
-    #[must_use]
     pub fn is_guest(&self) -> bool {
         matches!(&*self.kind, "lxc" | "qemu")
     }
 
     /// Formats the reference as `kind/namespace/name`, using the kind's short name.
-    #[must_use]
     pub fn short(&self) -> String {
         let kind = Kind::parse(&self.kind)
             .map_or_else(|| self.kind.to_lowercase(), |kind| kind.short().into());
@@ -50,7 +46,6 @@ impl ObjectRef {
 
 impl Kind {
     /// Returns a reference to the object of this kind with the given key.
-    #[must_use]
     pub fn at(self, key: &Key) -> ObjectRef {
         ObjectRef::at(self.as_str(), key)
     }

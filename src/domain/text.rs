@@ -9,7 +9,7 @@ use thin_vec::ThinVec;
 pub type Text = arcstr::ArcStr;
 
 /// A list owned by one object. Most are empty, and an empty list does not allocate.
-pub type List<T> = ThinVec<T>;
+pub(crate) type List<T> = ThinVec<T>;
 
 /// Collects into a [`List`] without spare capacity. `collect` reserves room for at least four items,
 /// and most lists have one.
@@ -70,19 +70,18 @@ impl<'a, T> IntoIterator for &'a Shared<T> {
 /// Names, images, labels and reasons repeat thousands of times in a cluster; the decoder keeps
 /// one interner for as long as its source runs.
 #[derive(Debug, Default)]
-pub struct Interner {
+pub(crate) struct Interner {
     seen: HashSet<Text>,
 }
 
 impl Interner {
     /// Creates an empty interner.
-    #[must_use]
-    pub fn new() -> Self {
+    pub(crate) fn new() -> Self {
         Self::default()
     }
 
     /// Returns the interned copy of `text`.
-    pub fn text(&mut self, text: &str) -> Text {
+    pub(crate) fn text(&mut self, text: &str) -> Text {
         if text.is_empty() {
             return Text::new();
         }
@@ -98,26 +97,19 @@ impl Interner {
 
     /// Returns the interned copy of `text`, or `None` if it is empty. Kubernetes represents absent
     /// strings as empty.
-    pub fn some(&mut self, text: &str) -> Option<Text> {
+    pub(crate) fn some(&mut self, text: &str) -> Option<Text> {
         (!text.is_empty()).then(|| self.text(text))
     }
 
     /// Drops the strings that only this interner still references.
-    pub fn sweep(&mut self) {
+    pub(crate) fn sweep(&mut self) {
         self.seen
             .retain(|text| Text::strong_count(text).is_none_or(|count| count > 1));
     }
 
     /// Returns the number of distinct strings.
-    #[must_use]
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.seen.len()
-    }
-
-    /// Whether the interner is empty.
-    #[must_use]
-    pub fn is_empty(&self) -> bool {
-        self.seen.is_empty()
     }
 }
 
@@ -133,7 +125,7 @@ mod tests {
         assert!(Text::ptr_eq(&a, &b));
         drop((a, b));
         interner.sweep();
-        assert!(interner.is_empty());
+        assert_eq!(interner.len(), 0);
     }
 
     #[test]

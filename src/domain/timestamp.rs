@@ -12,7 +12,6 @@ pub struct Moment(Option<NonZeroI64>);
 
 impl Moment {
     /// Returns the time, if set.
-    #[must_use]
     pub fn time(self) -> Option<Time> {
         Time::from_nanosecond(i128::from(self.0?.get())).ok()
     }
@@ -25,13 +24,11 @@ impl Moment {
     }
 
     /// Whether a time is set.
-    #[must_use]
     pub const fn is_some(self) -> bool {
         self.0.is_some()
     }
 
     /// Whether no time is set.
-    #[must_use]
     pub const fn is_none(self) -> bool {
         self.0.is_none()
     }

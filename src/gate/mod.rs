@@ -5,24 +5,23 @@
 //! a confirmation does not compile.
 
 mod authorization;
-pub mod command;
+pub(crate) mod command;
 
 mod exec;
 pub(crate) mod git;
 pub(crate) mod keep;
 mod model;
 pub(crate) mod new_files;
-pub mod operation;
+pub(crate) mod operation;
 mod planner;
 pub(crate) mod requests;
 pub(crate) mod reveal;
 
-pub use authorization::{
-    change::Change,
-    confirm::{Authorized, Confirmation, GateError, Origin},
-    glass::{Glass, GlassError, ReadOnly},
-    tier_overrides::Rules,
-};
+pub use authorization::change::Change;
+pub use authorization::confirm::{Authorized, Confirmation, GateError, Origin};
+pub use authorization::glass::Glass;
+pub(crate) use authorization::glass::{GlassError, ReadOnly};
+pub use authorization::tier_overrides::Rules;
 pub(crate) use authorization::{
     change::{Work, WorkKind},
     confirm::AuthorizedWork,
@@ -42,12 +41,13 @@ pub use exec::kube::KubeWriter;
 pub(crate) use exec::kube::apply_dry_run::{ApplyDryRun, ApplyMethod, ManifestChange};
 pub use exec::proxmox::PveWriter;
 pub(crate) use exec::recover::recover;
-pub use exec::recover::{Readers, Settled};
+pub(crate) use exec::recover::{Readers, Settled};
 pub use exec::writer::{Executed, Writer};
 
-pub use model::app_snapshot::{AppPart, Shown, Standing};
+pub(crate) use model::app_snapshot::{AppPart, Shown, Standing};
 pub use model::cancel::Stop;
-pub use model::impact_line::{AffectedObject, GIT_WAY, ImpactLevel, ImpactLine, UNKNOWN};
+pub(crate) use model::impact_line::{AffectedObject, GIT_WAY, UNKNOWN};
+pub use model::impact_line::{ImpactLevel, ImpactLine};
 
 pub use model::outcome::Outcome;
 pub use model::target::Target;

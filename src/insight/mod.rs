@@ -37,17 +37,17 @@ pub(crate) mod addresses;
 pub(crate) mod admission;
 pub(crate) mod alerts;
 pub(crate) mod argocd_version;
-pub mod capacity;
+pub(crate) mod capacity;
 pub(crate) mod commits;
-pub mod diagnosis;
+pub(crate) mod diagnosis;
 pub(crate) mod fuse;
 pub(crate) mod graph;
 pub(crate) mod health;
-pub mod incidents;
-pub mod policy;
+pub(crate) mod incidents;
+pub(crate) mod policy;
 pub(crate) mod revisions;
-pub mod symptoms;
-pub mod timeline;
+pub(crate) mod symptoms;
+pub(crate) mod timeline;
 pub(crate) mod trends;
 pub(crate) mod upgrades;
 pub(crate) mod vm_fate;
@@ -55,8 +55,7 @@ pub(crate) mod volumes;
 
 pub use graph::secrets::is_sealing_controller;
 pub use health::level::Level;
-pub use volumes::backup;
-pub use volumes::storage_path::{Stage, StageStatus, storage_path};
+pub use volumes::storage_path::{StageStatus, storage_path};
 
 /// Returns the named stages of the volume or the Secret that a diagnosis finds stuck, or nothing.
 pub(crate) fn stuck_path(

@@ -16,7 +16,6 @@ const CLUSTER_INSTANCE: &str = "cluster";
 impl Inventory {
     /// Whether details of the application can be fetched from Argo CD. For an application from a
     /// dump they cannot, because Argo CD would return its current state.
-    #[must_use]
     pub fn can_ask_about(&self, app: &App) -> bool {
         app.via == AppVia::Api && !self.sources.contains_key(&SourceId::Dump)
     }

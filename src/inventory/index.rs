@@ -29,7 +29,6 @@ impl<K> Default for Index<K> {
 
 impl<K: Hash + Eq + Clone> Index<K> {
     /// Returns the keys of the objects that have `value`, in no particular order.
-    #[must_use]
     pub fn get<Q>(&self, value: &Q) -> &[Key]
     where
         Q: Hash + hashbrown::Equivalent<K> + ?Sized,
@@ -102,7 +101,6 @@ pub struct RequestTotals {
 
 impl RequestTotals {
     /// Returns the totals for a single pod.
-    #[must_use]
     pub fn of(pod: &Pod) -> Self {
         Self {
             pods: 1,

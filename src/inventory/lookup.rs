@@ -7,7 +7,6 @@ use crate::domain::*;
 
 impl Inventory {
     /// Returns the Proxmox VE guest that a reference names by kind, installation and VMID.
-    #[must_use]
     pub fn guest(&self, object: &ObjectRef) -> Option<&Guest> {
         self.installation(&object.key.namespace)?
             .guests
@@ -18,7 +17,6 @@ impl Inventory {
     }
 
     /// Whether Proxmox VE has the guest, storage or host that a reference names.
-    #[must_use]
     pub fn has_of_proxmox(&self, object: &ObjectRef) -> bool {
         let Some(state) = self.installation(&object.key.namespace) else {
             return false;
@@ -32,7 +30,6 @@ impl Inventory {
     }
 
     /// Returns the number of endpoints whose last probe failed.
-    #[must_use]
     pub fn silent_endpoints(&self) -> usize {
         let last = self.probes.iter().filter_map(|probe| probe.last());
         last.filter(|last| !matches!(last.outcome, ProbeOutcome::Open(_)))
@@ -40,7 +37,6 @@ impl Inventory {
     }
 
     /// Returns every known namespace, including those known only from the objects in them.
-    #[must_use]
     pub fn namespaces_in_use(&self) -> std::collections::BTreeSet<Text> {
         let named = self.namespaces.keys().map(|key| key.name.clone());
         let kinds = Kind::ALL.iter().filter(|kind| kind.resource().namespaced);
@@ -68,7 +64,6 @@ impl Inventory {
     }
 
     /// Returns the VMI that a pod runs.
-    #[must_use]
     pub fn vmi_of<'a>(&'a self, pod: &'a Pod) -> Option<&'a Arc<Vmi>> {
         let namespace = pod.meta.namespace();
         match pod.meta.labels.get("vm.kubevirt.io/name") {
@@ -110,7 +105,6 @@ impl Inventory {
     }
 
     /// Returns a pod's usage, if it was measured.
-    #[must_use]
     pub fn usage_of(&self, pod: &Key) -> Option<&PodUsage> {
         self.recorder.usage();
         let found = self.pod_usage.binary_search_by(|row| row.pod.cmp(pod));
@@ -135,7 +129,6 @@ impl Inventory {
 
     /// Returns the events about an object, oldest first. Events about an earlier object of the same
     /// name are excluded if both have a UID.
-    #[must_use]
     pub fn events_about(&self, kind: &str, meta: &Meta) -> Vec<&Arc<Event>> {
         self.recorder.namespace(meta.namespace());
         let mut events: Vec<&Arc<Event>> = self
@@ -151,7 +144,6 @@ impl Inventory {
     }
 
     /// Returns the top-level controller of an object, such as the Deployment of a ReplicaSet's pod.
-    #[must_use]
     pub fn top_owner(&self, meta: &Meta) -> Option<ObjectRef> {
         let mut found: Option<ObjectRef> = None;
         let mut owner = meta.controller().cloned();
@@ -184,7 +176,6 @@ impl Inventory {
     /// Returns the workload whose template a pod was created from; any other object is returned
     /// unchanged. An operator's resource above the workload does not count, because it owns
     /// workloads of many kinds.
-    #[must_use]
     pub fn workload_of(&self, object: &ObjectRef) -> ObjectRef {
         let controller_of = |object: &ObjectRef, kinds: &[&str]| {
             let found = self.object(object)?;
@@ -211,7 +202,6 @@ impl Inventory {
 
     /// Returns the applications that manage an object, according to their resource lists or else
     /// the object's tracking annotation or label.
-    #[must_use]
     pub fn apps_managing(&self, kind: &str, meta: &Meta) -> Vec<&Arc<App>> {
         // Nearly every fault asks this, and must not depend on all else in Argo CD's namespace.
         self.recorder.apps();
@@ -262,7 +252,6 @@ impl Inventory {
     /// Returns the number of self-heal syncs of an application's current revision: the larger of
     /// the counts from its operation and from its events. Events remain after an operation has been
     /// replaced.
-    #[must_use]
     pub fn self_heals(&self, app: &App) -> i64 {
         let counted = app
             .operation
@@ -279,7 +268,6 @@ impl Inventory {
     /// Returns the completion events of self-heal syncs of the current revision, oldest first. Such
     /// a sync is partial and automatic, so at most as many are returned as automatic syncs were
     /// started.
-    #[must_use]
     pub fn self_heal_events(&self, app: &App) -> Vec<&Arc<Event>> {
         let mut meta = app.meta.clone();
         meta.key.namespace = app.namespace_there().into();
@@ -304,7 +292,6 @@ impl Inventory {
     }
 
     /// Returns the application that manages an object or its top-level controller.
-    #[must_use]
     pub fn app_above(&self, kind: &str, meta: &Meta) -> Option<&Arc<App>> {
         if let Some(app) = self.apps_managing(kind, meta).first() {
             return Some(app);
@@ -317,7 +304,6 @@ impl Inventory {
     }
 
     /// Returns the default StorageClass: the newest one marked as default.
-    #[must_use]
     pub fn default_class(&self) -> Option<&Arc<StorageClass>> {
         self.classes
             .iter()

@@ -34,7 +34,7 @@ mod vm_size;
 
 pub(crate) use details::{Detail, DetailKey, Details};
 pub(crate) use dump_summary::{DumpSummary, SkippedFile};
-pub use index::{Index, Indexes, RequestTotals};
+pub(crate) use index::{Indexes, RequestTotals};
 pub(crate) use keeping::{Exclusions, KeepChoice, Keeping, SavedVolume};
 pub(crate) use lost::{LastPvc, LostVolume, VolumePast};
 pub(crate) use messages::{MessageSubject, UNNAMED};
@@ -48,6 +48,6 @@ pub(crate) use server_table::{
 pub use sources::{Identity, SourceId, SourceState, SourceStatus};
 pub use store::Inventory;
 pub(crate) use supplement::{Basis, Supplement};
-pub use table::Table;
+pub(crate) use table::Table;
 pub use update::{ObjectChange, Update};
 pub(crate) use usage::NODE_RETENTION;

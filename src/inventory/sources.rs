@@ -25,7 +25,6 @@ pub enum SourceId {
 
 impl SourceId {
     /// Returns the short label shown in the header.
-    #[must_use]
     pub fn word(&self) -> &str {
         match self {
             Self::Kube => "k8s",
@@ -82,7 +81,6 @@ pub enum SourceState {
 impl SourceState {
     /// Returns the severity of the state. If one label covers several sources, the highest severity
     /// is shown.
-    #[must_use]
     pub const fn weight(&self) -> u8 {
         match self {
             Self::Live(_) => 0,

@@ -105,27 +105,23 @@ pub struct Inventory {
 
 impl Inventory {
     /// Creates an empty inventory.
-    #[must_use]
     pub fn new() -> Self {
         Self::default()
     }
 
     /// Returns a counter that grows with every visible change. A result computed from one version
     /// stays valid until the version changes. Renewed contact with a source is not a change.
-    #[must_use]
     pub const fn version(&self) -> u64 {
         self.version
     }
 
     /// Like [`Self::version`], but counts only changes to objects and their status, not changes of
     /// usage.
-    #[must_use]
     pub const fn facts(&self) -> u64 {
         self.facts
     }
 
     /// Returns a counter that grows when only usage changes.
-    #[must_use]
     pub const fn amounts(&self) -> u64 {
         self.version - self.facts - self.repeats
     }
@@ -181,13 +177,11 @@ impl Inventory {
     }
 
     /// Freshness of a kind.
-    #[must_use]
     pub fn freshness(&self, kind: Kind) -> &Freshness {
         self.freshness.get(&kind).unwrap_or(&Freshness::Waiting)
     }
 
     /// The custom objects of a kind.
-    #[must_use]
     pub fn custom(&self, kind: &str) -> Option<&Table<Custom>> {
         self.customs.get(kind)
     }

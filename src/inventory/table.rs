@@ -182,13 +182,11 @@ impl<T: HasMeta> Table<T> {
     }
 
     /// Returns the object with the given key.
-    #[must_use]
     pub fn get(&self, key: &Key) -> Option<&Arc<T>> {
         self.find(&key.namespace, &key.name)
     }
 
     /// Returns the object with the given namespace and name.
-    #[must_use]
     pub fn find(&self, namespace: &str, name: &str) -> Option<&Arc<T>> {
         self.recorder.namespace(namespace);
         let part = self.parts.get(self.part_of(namespace, name))?;
@@ -243,13 +241,11 @@ impl<T: HasMeta> Table<T> {
     }
 
     /// Returns the number of objects.
-    #[must_use]
     pub const fn len(&self) -> usize {
         self.len
     }
 
     /// Whether the table is empty.
-    #[must_use]
     pub const fn is_empty(&self) -> bool {
         self.len == 0
     }

@@ -14,7 +14,6 @@ macro_rules! tables {
     ) => {
         impl Inventory {
             /// The keys of all objects of a kind.
-            #[must_use]
             pub fn keys_of(&self, kind: Kind) -> Vec<Key> {
                 match kind {
                     $( Kind::$kind => keys(&self.$table), )*
@@ -24,7 +23,6 @@ macro_rules! tables {
             }
 
             /// Any object by its reference.
-            #[must_use]
             pub fn object(&self, reference: &ObjectRef) -> Option<Object> {
                 let key = &reference.key;
                 match Kind::parse(&reference.kind) {
@@ -63,7 +61,6 @@ macro_rules! tables {
             }
 
             /// Workloads of one of the four kinds.
-            #[must_use]
             pub const fn workloads(&self, kind: WorkloadKind) -> &Table<Workload> {
                 match kind {
                     $( WorkloadKind::$workload => &self.$workloads, )*

@@ -88,7 +88,6 @@ impl Record {
     }
 
     /// Formats the timestamp for display. A value that cannot be parsed is returned unchanged.
-    #[must_use]
     pub fn moment(&self) -> String {
         self.at.parse::<Time>().map_or_else(
             |_| self.at.clone(),
@@ -97,7 +96,6 @@ impl Record {
     }
 
     /// Creates an entry with a type, an ID and a timestamp. All other fields are empty.
-    #[must_use]
     pub fn new(kind: EntryKind, id: &str, at: &str) -> Self {
         Self {
             kind,
@@ -150,7 +148,6 @@ pub struct Journal {
 
 impl Journal {
     /// Returns the journal in the given directory.
-    #[must_use]
     pub fn in_folder(folder: &Path) -> Self {
         Self {
             path: folder.join("journal.jsonl"),
@@ -158,7 +155,6 @@ impl Journal {
     }
 
     /// Returns the path of the journal file.
-    #[must_use]
     pub fn path(&self) -> &Path {
         &self.path
     }
@@ -212,7 +208,6 @@ impl Journal {
     }
 
     /// Whether a process is currently running the intent with this ID.
-    #[must_use]
     pub fn is_under_way(&self, id: &str) -> bool {
         lock::is_held(&lock::path(&self.path, id))
     }

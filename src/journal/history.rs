@@ -12,7 +12,7 @@ const MIN_SCORE: usize = 4;
 
 /// A searchable history of past actions and incidents, oldest first.
 #[derive(Clone, Debug, Default)]
-pub struct History {
+pub(crate) struct History {
     lines: Vec<Line>,
 }
 
@@ -29,8 +29,7 @@ struct Line {
 impl History {
     /// Builds the history from the text of PROGRESS.md and the journal entries. Glass and intent
     /// entries are skipped, because they add nothing to the outcomes.
-    #[must_use]
-    pub fn new(progress: &str, entries: &[Record]) -> Self {
+    pub(crate) fn new(progress: &str, entries: &[Record]) -> Self {
         let outcomes = entries
             .iter()
             .filter(|record| record.kind == EntryKind::Outcome && !record.command.is_empty())
@@ -57,8 +56,7 @@ impl History {
 
     /// Reads the journal and, if configured, PROGRESS.md. An unreadable file counts as empty; the
     /// subcommands for that file report the error.
-    #[must_use]
-    pub fn read(progress: Option<&std::path::Path>, journal: &Journal) -> Self {
+    pub(crate) fn read(progress: Option<&std::path::Path>, journal: &Journal) -> Self {
         let text = progress
             .and_then(|path| text_file::read(path).ok())
             .unwrap_or_default();
@@ -67,8 +65,7 @@ impl History {
 
     /// The entries from before a time that share keywords with a text, newest first. Each is
     /// represented by its best-matching line.
-    #[must_use]
-    pub fn like(&self, text: &str, before: Time) -> Vec<String> {
+    pub(crate) fn like(&self, text: &str, before: Time) -> Vec<String> {
         let query: BTreeSet<String> = keywords(text).collect();
         let score = |line: &Line| {
             let shared = || line.keywords.intersection(&query);

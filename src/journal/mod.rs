@@ -12,11 +12,13 @@ mod progress_log;
 mod registry;
 
 pub(crate) use append::append_lines;
-pub use audit::{EntryKind, Journal, Record, Verified};
+pub(crate) use audit::Verified;
+pub use audit::{EntryKind, Journal, Record};
 pub(crate) use audit::{GLASS_CLOSED, GLASS_KEPT_OPEN};
 pub(crate) use auto_progress::{AutoProgress, NotAppended};
-pub use history::History;
-pub use in_flight::InFlight;
+pub(crate) use history::History;
+pub(crate) use in_flight::InFlight;
 pub(crate) use listed::ListedRecord;
-pub use progress_log::{ProgressLog, ProgressLogError, search};
-pub use registry::{Approval, Registry};
+pub(crate) use progress_log::{ProgressLog, ProgressLogError, search};
+pub(crate) use registry::Approval;
+pub use registry::Registry;

@@ -12,7 +12,7 @@ use crate::{mask::Masked, text::clean};
 
 /// An error in writing an entry.
 #[derive(Debug, thiserror::Error)]
-pub enum ProgressLogError {
+pub(crate) enum ProgressLogError {
     /// The file cannot be read or written.
     #[error("{0}: {1}")]
     File(PathBuf, io::Error),
@@ -29,7 +29,7 @@ pub enum ProgressLogError {
 /// An append-only writer for PROGRESS.md. It records the length and hash of the content that it
 /// read.
 #[derive(Clone, Debug)]
-pub struct ProgressLog {
+pub(crate) struct ProgressLog {
     path: PathBuf,
     length: usize,
     hash: Vec<u8>,
@@ -40,7 +40,7 @@ impl ProgressLog {
     ///
     /// # Errors
     /// When the file exists but cannot be read.
-    pub fn open(path: &Path) -> Result<Self, ProgressLogError> {
+    pub(crate) fn open(path: &Path) -> Result<Self, ProgressLogError> {
         let bytes = read(path)?;
         Ok(Self {
             path: path.into(),
@@ -53,7 +53,7 @@ impl ProgressLog {
     ///
     /// # Errors
     /// [`ProgressLogError::Lost`] when the file no longer starts with the content that was read.
-    pub fn append(
+    pub(crate) fn append(
         &mut self,
         date: &str,
         task: &str,
@@ -103,8 +103,7 @@ fn read(path: &Path) -> Result<Vec<u8>, ProgressLogError> {
 const MIN_PREFIX_LEN: usize = 4;
 
 /// Returns the lines of `text` that contain every word of the query, newest last.
-#[must_use]
-pub fn search<'t>(text: &'t str, query: &str) -> Vec<&'t str> {
+pub(crate) fn search<'t>(text: &'t str, query: &str) -> Vec<&'t str> {
     let words: Vec<String> = query.split_whitespace().map(str::to_lowercase).collect();
     text.lines()
         .filter(|line| {

@@ -74,7 +74,6 @@ const NEUTRAL: &str = include_str!("../../assets/registry/neutral.txt");
 impl Registry {
     /// Parses a registry. In a section whose comment says that approval is pending, every entry is
     /// pending even without the `?`.
-    #[must_use]
     pub fn parse(text: &str) -> Self {
         let mut list = Self::default();
         let mut pending_section = false;
@@ -102,13 +101,11 @@ impl Registry {
     }
 
     /// Returns the invalid lines. They approve nothing.
-    #[must_use]
     pub fn malformed(&self) -> &[Malformed] {
         &self.malformed
     }
 
     /// Returns the bundled registry that a profile names: `seed-lab`, `neutral` or `none`.
-    #[must_use]
     pub fn bundled(name: &str) -> Self {
         match name {
             "seed-lab" => Self::parse(SEED_LAB),
@@ -160,7 +157,6 @@ impl Registry {
     /// Looks up a command. `name` is the tool's base name, `words` is the command line, and
     /// `values` are the tool's flags that take a value. Flags before the verb are ignored. Pending
     /// entries take precedence.
-    #[must_use]
     pub fn look_up(
         &self,
         name: &str,

@@ -39,10 +39,10 @@ pub use pve::{Account as PveAccount, Release as PveRelease, Setup as PveSetup};
 pub(crate) use repository::RepositoryError;
 pub use running::Running;
 pub(crate) use running::foreign_file;
-pub use scenario::faults::FAULTS;
+pub(crate) use scenario::faults::FAULTS;
 pub use scenario::scale::Scale;
 pub(crate) use scenario::selection::{Baseline, Selection};
-pub use state::Lab;
+pub(crate) use state::Lab;
 
 /// Default delay in seconds before self-heal acts.
 const HEAL_AFTER: i64 = 180;

@@ -50,7 +50,6 @@ impl Drop for Running {
 
 impl Running {
     /// Returns the address of the Kubernetes API server.
-    #[must_use]
     pub const fn address(&self) -> SocketAddr {
         self.address
     }
@@ -66,7 +65,6 @@ impl Running {
     }
 
     /// Returns a kubeconfig with a context for each role.
-    #[must_use]
     pub fn kubeconfig(&self) -> String {
         let mut users = String::new();
         let mut contexts = String::new();
@@ -163,7 +161,6 @@ impl Running {
 
     /// Returns the URL of the Proxmox VE host, its certificate fingerprint, and the ID and secret
     /// of a token.
-    #[must_use]
     pub fn pve(&self, account: pve::Account) -> (String, &str, &'static str, &str) {
         let (address, fingerprint) = &self.pve;
         (
@@ -196,20 +193,17 @@ impl Running {
 
     /// Injects a fault into Proxmox VE, as `POST /lab/proxmox/PATH` does: `guest/215/io-error`,
     /// `revoke/VM.PowerMgmt`. Returns whether there is such a fault.
-    #[must_use]
     pub fn inject_pve_fault(&self, path: &str) -> bool {
         pve::lock(&self.lab).inject(&path.split('/').collect::<Vec<_>>())
     }
 
     /// Returns the user name and password for Proxmox VE.
-    #[must_use]
     pub fn pve_login(&self) -> (&'static str, &str) {
         (pve::USER, &self.lab.secret)
     }
 
     /// Returns the URL of Argo CD's API server, its certificate fingerprint, and a token with
     /// either full or read-only access.
-    #[must_use]
     pub fn argocd(&self, reads_only: bool) -> (String, &str, String) {
         let account = if reads_only {
             ArgoAccount::Viewer
@@ -225,7 +219,6 @@ impl Running {
     }
 
     /// Returns a token for any account, valid or not.
-    #[must_use]
     pub fn argocd_token(&self, account: ArgoAccount, wear: ArgoWear) -> String {
         argocd::token(&self.lab.secret, account, wear)
     }
@@ -264,7 +257,6 @@ impl Running {
     }
 
     /// Returns the user name and password for Argo CD.
-    #[must_use]
     pub fn argocd_login(&self) -> (&str, &str) {
         (argocd::USER, &self.lab.secret)
     }
@@ -281,7 +273,6 @@ impl Running {
     }
 
     /// Turns a fault on or off. Returns whether the fault exists.
-    #[must_use]
     pub fn set_fault(&self, name: &str, on: bool) -> bool {
         faults::set(&self.lab.world, name, on, jiff::Timestamp::now())
     }

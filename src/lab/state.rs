@@ -13,7 +13,7 @@ use super::{
 
 /// The simulated world, the Proxmox VE host, and the outage of each server.
 #[derive(Debug)]
-pub struct Lab {
+pub(crate) struct Lab {
     pub(super) world: World,
     pub(super) watches: super::kube::OpenWatches,
     /// The suffix of every token. Tokens have the form `ROLE-SECRET`.

@@ -41,7 +41,6 @@ pub(super) enum WatchEventType {
 
 impl WatchEventType {
     /// Returns the name that the API uses.
-    #[must_use]
     pub(super) const fn as_str(self) -> &'static str {
         match self {
             Self::Added => "ADDED",
@@ -182,13 +181,11 @@ impl World {
     }
 
     /// Returns a receiver that is notified of each new version.
-    #[must_use]
     pub(super) fn subscribe(&self) -> watch::Receiver<u64> {
         self.version_tx.subscribe()
     }
 
     /// Returns the current version.
-    #[must_use]
     pub(super) fn version(&self) -> u64 {
         self.with(|state| state.version)
     }
@@ -329,7 +326,6 @@ impl World {
     }
 
     /// Returns the fault that affects an object.
-    #[must_use]
     pub(super) fn fault(&self, object: &Value) -> Option<String> {
         let kind = of_kind(object["kind"].as_str()?)?;
         let key = (kind.kind.to_owned(), object_key(kind, object));
@@ -386,7 +382,6 @@ impl World {
     }
 
     /// Returns the objects in a Velero Backup.
-    #[must_use]
     pub(super) fn archived(&self, backup: &str) -> Vec<Value> {
         self.with(|state| state.archives.get(backup).cloned().unwrap_or_default())
     }
@@ -423,7 +418,6 @@ impl World {
     }
 
     /// Returns a container's log.
-    #[must_use]
     pub(super) fn log(
         &self,
         namespace: &str,
@@ -523,7 +517,6 @@ fn node_of<'v>(kind: &ServedKind, object: &'v Value) -> Option<&'v str> {
 }
 
 /// Returns the namespace and name of an object.
-#[must_use]
 pub(super) fn object_key(kind: &ServedKind, object: &Value) -> ObjectKey {
     let namespace = if kind.namespaced {
         object["metadata"]["namespace"]

@@ -25,7 +25,6 @@ pub enum Exit {
 
 impl Exit {
     /// Returns the numeric exit code.
-    #[must_use]
     pub const fn code(self) -> u8 {
         match self {
             Self::Healthy => 0,

@@ -17,7 +17,7 @@ use tokio::sync::mpsc;
 
 use super::context::Ctx;
 use crate::{
-    context::backends::{self, kube_settings},
+    context::backends::{self},
     domain::{Freshness, Kind, LogBook, Time},
     gitops::CacheMode,
     insight::incidents::life::IncidentLog,
@@ -25,7 +25,7 @@ use crate::{
     output::{exit::Exit, print::complain, wait_line::WaitLine},
     sources::{
         config_data::SecretAccess,
-        kube::{ConnectError, KubeReader, KubeSettings, KubeSource, ListSource, Preview, ReadMode},
+        kube::{ConnectError, KubeReader, KubeSource, ListSource, Preview, ReadMode},
         proxmox::HostReads,
     },
     stores::incident_log,
@@ -268,7 +268,6 @@ impl Snapshot {
     }
 
     /// Returns a reader for the live cluster, if there is one.
-    #[must_use]
     pub fn reader(&self) -> Option<KubeReader> {
         self.reader.clone()
     }
@@ -286,7 +285,6 @@ impl Snapshot {
 
     /// Returns the reason why the cluster, or the first unreadable one of `kinds`, could not be
     /// read.
-    #[must_use]
     pub fn unread(&self, kinds: &[Kind]) -> Option<String> {
         if !self.inventory.has_cluster() {
             return Some(NO_CLUSTER.into());

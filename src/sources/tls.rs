@@ -43,7 +43,6 @@ pub(crate) struct CertificateRejection(Arc<Mutex<Option<RejectedCertificate>>>);
 
 impl CertificateRejection {
     /// Returns the reason why the last certificate was rejected, with its fingerprint as `A1:0B:…`.
-    #[must_use]
     pub(crate) fn describe(&self) -> Option<String> {
         self.last().map(|rejected| rejected.to_string())
     }
@@ -77,7 +76,6 @@ fn rejection_reason(err: &Error, is_pinned: bool) -> &'static str {
 }
 
 /// Returns the SHA-256 fingerprint of a certificate, in upper case with colons.
-#[must_use]
 pub(crate) fn fingerprint_of(certificate: &[u8]) -> String {
     let pairs: Vec<String> = Sha256::digest(certificate)
         .iter()

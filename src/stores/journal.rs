@@ -18,7 +18,6 @@ use crate::{
 };
 
 /// Returns the configured journal.
-#[must_use]
 pub(crate) fn of(ctx: &Ctx) -> Journal {
     let folder = ctx
         .config
@@ -39,7 +38,6 @@ pub(crate) fn auto_progress(ctx: &Ctx) -> Option<AutoProgress> {
 }
 
 /// Reads the history from the configured journal and progress log.
-#[must_use]
 pub(crate) fn history(ctx: &Ctx) -> History {
     let progress = ctx.config.journal.progress.as_deref().map(config::expand);
     History::read(progress.as_deref(), &of(ctx))
@@ -71,7 +69,6 @@ fn outcomes(entries: &[Record]) -> BTreeMap<&str, &Record> {
 
 /// Returns the journal's changes to the objects of a context, for the timeline. An empty name
 /// selects all contexts.
-#[must_use]
 pub(crate) fn actions(ctx: &Ctx, context: &str) -> Vec<TimedChange> {
     // an unreadable journal is reported by the journal commands
     let journal = of(ctx);

@@ -195,7 +195,6 @@ pub(super) struct Derived {
 
 impl App {
     /// Creates the state with an empty inventory.
-    #[must_use]
     pub fn new(
         profile: Profile,
         theme: Theme,

@@ -38,6 +38,7 @@ use crate::{
 };
 
 /// Work that the UI asks the console to do.
+#[doc(hidden)]
 #[expect(private_interfaces, reason = "tests name only some of the variants")]
 pub enum Job {
     /// Quit the program.
@@ -243,6 +244,7 @@ impl Job {
 }
 
 /// Input, an update from a source, or the result of a [`Job`].
+#[doc(hidden)]
 #[expect(private_interfaces, reason = "tests name only some of the variants")]
 pub enum Event {
     /// A key was pressed.

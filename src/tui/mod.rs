@@ -55,7 +55,8 @@ pub(crate) use forwards::protocol::{ForwardEvent, ForwardRequest};
 pub(crate) use interactive::protocol::{
     InspectionOutcome, InspectionRun, InteractiveReply, InteractiveRequest, TerminalRun,
 };
-pub use keymap::{KeyError, Keymap};
+pub(crate) use keymap::KeyError;
+pub use keymap::Keymap;
 pub(crate) use kinds::report::ReportTable;
 pub(crate) use memory::{
     first_view::is_built_in_view,
@@ -73,6 +74,7 @@ pub(crate) use terminal::{
     handover::{Handover, Pause, run_attached},
     suspend::block_suspend_signal,
 };
-pub use theme::{Background, Theme, ThemeError};
+pub(crate) use theme::ThemeError;
+pub use theme::{Background, Theme};
 pub use update::apply;
 pub use view::masked_view;

@@ -138,13 +138,11 @@ impl Theme {
     }
 
     /// Style of normal text.
-    #[must_use]
     pub fn text(&self) -> Style {
         self.fg(self.text)
     }
 
     /// Style of healthy or secondary items.
-    #[must_use]
     pub fn dim(&self) -> Style {
         if self.plain {
             Style::default().add_modifier(Modifier::DIM)
@@ -154,38 +152,32 @@ impl Theme {
     }
 
     /// The accent style.
-    #[must_use]
     pub fn accent(&self) -> Style {
         self.fg(self.accent).add_modifier(Modifier::BOLD)
     }
 
     /// Style of critical problems.
-    #[must_use]
     pub fn broken(&self) -> Style {
         self.fg(self.broken).add_modifier(Modifier::BOLD)
     }
 
     /// Style of warnings.
-    #[must_use]
     pub fn warning(&self) -> Style {
         self.fg(self.warning)
     }
 
     /// Style of the key phrase in a quote. It is visible without colour too.
-    #[must_use]
     pub fn telling(&self) -> Style {
         self.warning()
             .add_modifier(Modifier::BOLD | Modifier::UNDERLINED)
     }
 
     /// Style of the symbol for a healthy object.
-    #[must_use]
     pub fn good(&self) -> Style {
         self.fg(self.good)
     }
 
     /// Style of a border, with or without the focus.
-    #[must_use]
     pub fn border(&self, focus: bool) -> Style {
         if focus {
             self.fg(self.focus).add_modifier(Modifier::BOLD)
@@ -195,7 +187,6 @@ impl Theme {
     }
 
     /// Style of the selected row.
-    #[must_use]
     pub fn selected(&self) -> Style {
         if self.plain {
             return Style::default().add_modifier(Modifier::REVERSED);
@@ -212,31 +203,26 @@ impl Theme {
     }
 
     /// Style of the filled part of a bar: what is both requested and used.
-    #[must_use]
     pub fn bar(&self) -> Style {
         self.fg(self.bar)
     }
 
     /// Style of the part of a bar that is requested but not used.
-    #[must_use]
     pub fn bar_used(&self) -> Style {
         self.fg(self.bar_used)
     }
 
     /// Style of an added line.
-    #[must_use]
     pub fn added(&self) -> Style {
         self.fg(self.added)
     }
 
     /// Style of a removed line.
-    #[must_use]
     pub fn removed(&self) -> Style {
         self.fg(self.removed)
     }
 
     /// Style of an armed control.
-    #[must_use]
     pub fn armed(&self) -> Style {
         if self.plain {
             Style::default().add_modifier(Modifier::REVERSED | Modifier::BOLD)
@@ -262,7 +248,6 @@ impl Theme {
     }
 
     /// Returns the style of a level.
-    #[must_use]
     pub fn level(&self, level: Level) -> Style {
         match level {
             Level::Off | Level::Ok => self.dim(),
@@ -273,7 +258,6 @@ impl Theme {
 
     /// Returns the style for the name of an object with a problem. The colour is left to its
     /// symbol.
-    #[must_use]
     pub fn title(&self, level: Level) -> Style {
         match level {
             Level::Critical => self.text().add_modifier(Modifier::BOLD),
@@ -290,7 +274,6 @@ impl Theme {
     }
 
     /// Returns the symbol of a level and its style.
-    #[must_use]
     pub fn symbol(&self, level: Level) -> (&'static str, Style) {
         match level {
             Level::Off => ("○", self.dim()),
@@ -331,7 +314,6 @@ pub enum Background {
 
 impl Background {
     /// Parses the background from a `COLORFGBG` value such as `15;0`.
-    #[must_use]
     pub fn from_colorfgbg(colorfgbg: Option<&str>) -> Self {
         let background = colorfgbg.and_then(|value| value.rsplit(';').next()?.parse::<u8>().ok());
         match background {

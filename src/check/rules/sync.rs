@@ -15,7 +15,6 @@ use crate::{
     insight::admission::Admission,
 };
 use serde_json::Value;
-use std::collections::{BTreeMap, BTreeSet};
 
 /// An object that a sync creates, changes or removes.
 #[derive(Clone, Copy)]

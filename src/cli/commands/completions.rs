@@ -16,7 +16,6 @@ pub(crate) struct Completions {
 }
 
 /// Prints the completions.
-#[must_use]
 pub(crate) fn run(args: &Completions, mut cli: Command) -> Exit {
     // The generator panics if a write fails.
     let mut script = Vec::new();
@@ -26,7 +25,6 @@ pub(crate) fn run(args: &Completions, mut cli: Command) -> Exit {
 }
 
 /// Prints the manual page.
-#[must_use]
 pub(crate) fn man(cli: Command) -> Exit {
     print_with(|mut out| help::write_man(cli, &mut out));
     Exit::Healthy

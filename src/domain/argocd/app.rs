@@ -78,7 +78,6 @@ impl HasMeta for App {
 
 impl App {
     /// Returns the first error condition. While there is one, the `health` field is not reliable.
-    #[must_use]
     pub fn error(&self) -> Option<&Condition> {
         self.conditions
             .iter()
@@ -87,7 +86,6 @@ impl App {
 
     /// Returns the health to display. An application that cannot be compared is never healthy; one
     /// that was compared but failed to sync can be.
-    #[must_use]
     pub fn true_health(&self) -> Health {
         let hides_health = |condition: &Condition| {
             condition.kind.ends_with("Error") && &*condition.kind != "SyncError"
@@ -102,7 +100,6 @@ impl App {
     }
 
     /// Whether the running operation is a failing automatic sync that is waiting to retry.
-    #[must_use]
     pub fn is_retrying(&self) -> bool {
         self.operation.as_ref().is_some_and(|op| {
             op.phase == Phase::Running
@@ -119,7 +116,6 @@ impl App {
     }
 
     /// Whether the destination is the cluster that its Argo CD instance runs in.
-    #[must_use]
     pub fn deploys_beside_itself(&self) -> bool {
         matches!(
             &*self.server,
@@ -128,20 +124,17 @@ impl App {
     }
 
     /// Returns the application's namespace, without the instance suffix that its key may have.
-    #[must_use]
     pub fn namespace_there(&self) -> &str {
         namespace_there(&self.meta.key)
     }
 
     /// Returns the revision of the last sync; may be empty. After a rollback it differs from the
     /// revision in Git.
-    #[must_use]
     pub fn deployed(&self) -> &str {
         self.history.last().map_or("", |entry| &entry.revision)
     }
 
     /// Returns the Git path of the first source; may be empty (Helm charts have none).
-    #[must_use]
     pub fn path(&self) -> &str {
         self.sources.first().map_or("", |source| &source.path)
     }
@@ -151,8 +144,7 @@ impl App {
 const SHORT_COMMIT_LEN: usize = 7;
 
 /// Shortens a revision for display. Commit hashes are abbreviated; chart versions are kept whole.
-#[must_use]
-pub fn short_revision(revision: &str) -> String {
+pub(crate) fn short_revision(revision: &str) -> String {
     let parts = revision.split(',').map(|part| {
         let is_commit = part.bytes().all(|byte| byte.is_ascii_hexdigit());
         match part.get(..SHORT_COMMIT_LEN) {
@@ -169,8 +161,7 @@ const INSTANCE_SEPARATOR: char = '@';
 
 /// Returns the key of an application of an Argo CD instance other than the first. Two instances can
 /// have applications with the same namespace and name.
-#[must_use]
-pub fn key_of_instance(key: &Key, instance: &str) -> Key {
+pub(crate) fn key_of_instance(key: &Key, instance: &str) -> Key {
     Key::new(
         &format!("{}{INSTANCE_SEPARATOR}{instance}", key.namespace),
         &key.name,
@@ -178,8 +169,7 @@ pub fn key_of_instance(key: &Key, instance: &str) -> Key {
 }
 
 /// Returns the namespace in an application's key, without the instance suffix.
-#[must_use]
-pub fn namespace_there(key: &Key) -> &str {
+pub(crate) fn namespace_there(key: &Key) -> &str {
     key.namespace
         .split_once(INSTANCE_SEPARATOR)
         .map_or(&*key.namespace, |(namespace, _)| namespace)
@@ -221,7 +211,6 @@ pub enum SyncStatus {
 
 impl SyncStatus {
     /// Parses the API value.
-    #[must_use]
     pub fn parse(text: &str) -> Self {
         match text {
             "Synced" => Self::Synced,
@@ -231,7 +220,6 @@ impl SyncStatus {
     }
 
     /// Returns the API value.
-    #[must_use]
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Unknown => "Unknown",
@@ -261,7 +249,6 @@ pub enum Health {
 
 impl Health {
     /// Parses the API value.
-    #[must_use]
     pub fn parse(text: &str) -> Self {
         match text {
             "Healthy" => Self::Healthy,
@@ -274,7 +261,6 @@ impl Health {
     }
 
     /// Returns the API value.
-    #[must_use]
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Degraded => "Degraded",
@@ -312,7 +298,6 @@ pub struct AppResource {
 
 impl AppResource {
     /// Returns a reference to the resource.
-    #[must_use]
     pub fn reference(&self) -> ObjectRef {
         ObjectRef::new(&self.kind, &self.namespace, &self.name)
     }

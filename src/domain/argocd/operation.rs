@@ -20,7 +20,6 @@ pub enum Phase {
 
 impl Phase {
     /// Parses the API value.
-    #[must_use]
     pub fn parse(text: &str) -> Self {
         match text {
             "Terminating" => Self::Terminating,
@@ -32,7 +31,6 @@ impl Phase {
     }
 
     /// Returns the API value.
-    #[must_use]
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Running => "Running",

@@ -43,7 +43,6 @@ pub enum ConditionStatus {
 
 impl ConditionStatus {
     /// Parses the API value. Anything other than `True` and `False` is `Unknown`.
-    #[must_use]
     pub fn parse(text: &str) -> Self {
         match text {
             "True" => Self::True,
@@ -53,7 +52,6 @@ impl ConditionStatus {
     }
 
     /// Returns the API value.
-    #[must_use]
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::True => "True",
@@ -97,7 +95,6 @@ pub struct ConditionData {
 impl ConditionData {
     /// Whether the condition indicates a problem, such as `DiskPressure` being true or `Ready` not
     /// being true.
-    #[must_use]
     pub fn is_bad(&self) -> bool {
         // OpenShift operators use this reason for a healthy state, whatever the type.
         if &*self.reason == "AsExpected" {

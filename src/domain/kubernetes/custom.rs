@@ -27,13 +27,11 @@ impl HasMeta for Custom {
 
 impl Custom {
     /// Returns a reference to the object.
-    #[must_use]
     pub fn reference(&self) -> ObjectRef {
         ObjectRef::at(self.kind.clone(), &self.meta.key)
     }
 
     /// The value at a dotted path such as `status.phase`; numbers index lists.
-    #[must_use]
     pub fn at(&self, path: &str) -> Option<&Value> {
         path.split('.')
             .try_fold(&self.body, |value, step| match value {
@@ -48,13 +46,11 @@ impl Custom {
     }
 
     /// The text at a dotted path.
-    #[must_use]
     pub fn text(&self, path: &str) -> Option<&str> {
         self.at(path)?.as_str()
     }
 
     /// The list at a dotted path; empty if there is none.
-    #[must_use]
     pub fn list(&self, path: &str) -> &[Value] {
         self.at(path)
             .and_then(Value::as_array)

@@ -40,7 +40,6 @@ impl HasMeta for Event {
 
 impl Event {
     /// Returns a reference to the involved object.
-    #[must_use]
     pub fn subject(&self) -> ObjectRef {
         ObjectRef::at(self.about_kind.clone(), &self.about)
     }
@@ -48,7 +47,6 @@ impl Event {
     /// Whether the event is about the given object, compared by kind, name and, if both are known,
     /// UID. The kubelet uses its node's name in place of the node's UID, and for a static pod the
     /// UID derived from the manifest file.
-    #[must_use]
     pub fn concerns(&self, kind: &str, meta: &Meta) -> bool {
         let event_uid = &self.about_uid;
         let by_kubelet = || {

@@ -28,7 +28,6 @@ macro_rules! kinds {
             pub const ALL: &'static [Self] = &[ $( Self::$name, )* ];
 
             /// Parses a kind name, such as `Pod`.
-            #[must_use]
             pub fn parse(kind: &str) -> Option<Self> {
                 match kind {
                     $( $kind => Some(Self::$name), )*
@@ -37,7 +36,6 @@ macro_rules! kinds {
             }
 
             /// Returns the API resource of the kind.
-            #[must_use]
             pub const fn resource(self) -> Resource {
                 match self {
                     $( Self::$name => Resource { kind: $kind, group: $group, version: $version, plural: $plural, namespaced: $namespaced, builtin: $builtin }, )*
@@ -158,13 +156,11 @@ kinds! {
 
 impl Kind {
     /// Returns the kind name, such as `PersistentVolumeClaim`.
-    #[must_use]
     pub const fn as_str(self) -> &'static str {
         self.resource().kind
     }
 
     /// Group and version, as manifests write them.
-    #[must_use]
     pub fn api_version(self) -> String {
         let resource = self.resource();
         if resource.group.is_empty() {
@@ -175,7 +171,6 @@ impl Kind {
     }
 
     /// Parses a kind as a user types it: the kind name, plural or short name, in any case.
-    #[must_use]
     pub fn typed(name: &str) -> Option<Self> {
         let lower = name.to_lowercase();
         let name = match &*lower {
@@ -190,7 +185,6 @@ impl Kind {
     }
 
     /// Plural with group, such as `applications.argoproj.io`.
-    #[must_use]
     pub fn plural_group(self) -> String {
         let resource = self.resource();
         if resource.group.is_empty() {
@@ -201,7 +195,6 @@ impl Kind {
     }
 
     /// Returns the short name used on the command line, such as `pvc`.
-    #[must_use]
     pub const fn short(self) -> &'static str {
         match self {
             Self::Claim => "pvc",

@@ -13,7 +13,6 @@ type Pairs = Box<[(Text, Text)]>;
 
 impl Labels {
     /// Creates labels from pairs in any order. Keys must be unique.
-    #[must_use]
     pub fn new(mut pairs: Vec<(Text, Text)>) -> Self {
         if pairs.is_empty() {
             return Self(None);
@@ -30,7 +29,6 @@ impl Labels {
     }
 
     /// The value of `key`.
-    #[must_use]
     pub fn get(&self, key: &str) -> Option<&Text> {
         let pairs = self.pairs();
         let at = pairs.binary_search_by(|(name, _)| (**name).cmp(key)).ok()?;
@@ -39,13 +37,11 @@ impl Labels {
     }
 
     /// Whether `key` is present.
-    #[must_use]
     pub fn has(&self, key: &str) -> bool {
         self.get(key).is_some()
     }
 
     /// Whether `key` is present and has `value`.
-    #[must_use]
     pub fn is(&self, key: &str, value: &str) -> bool {
         self.get(key).is_some_and(|found| **found == *value)
     }
@@ -56,13 +52,11 @@ impl Labels {
     }
 
     /// Whether there is no pair.
-    #[must_use]
     pub fn is_empty(&self) -> bool {
         self.pairs().is_empty()
     }
 
     /// Whether every pair of `wanted` is present.
-    #[must_use]
     pub fn contains(&self, wanted: &Self) -> bool {
         wanted
             .iter()

@@ -15,7 +15,6 @@ pub struct Key {
 
 impl Key {
     /// The key of a namespaced object (an empty namespace means cluster-scoped).
-    #[must_use]
     pub fn new(namespace: &str, name: &str) -> Self {
         Self {
             namespace: Text::from(namespace),
@@ -87,25 +86,21 @@ pub struct Meta {
 
 impl Meta {
     /// Namespace; empty for cluster-scoped kinds.
-    #[must_use]
     pub const fn namespace(&self) -> &Text {
         &self.key.namespace
     }
 
     /// Name.
-    #[must_use]
     pub const fn name(&self) -> &Text {
         &self.key.name
     }
 
     /// The managing controller.
-    #[must_use]
     pub fn controller(&self) -> Option<&Owner> {
         self.owners.iter().find(|owner| owner.controller)
     }
 
     /// Whether the object exists only to run a VM, as a virt-launcher pod does.
-    #[must_use]
     pub fn runs_vm(&self) -> bool {
         self.labels.is("kubevirt.io", "virt-launcher")
     }
@@ -118,7 +113,6 @@ impl Meta {
     /// The Argo CD application that tracks this object, as the tracking annotation or label names it.
     ///
     /// The annotation is `[namespace_]app:group/kind:namespace/name`.
-    #[must_use]
     pub fn tracking_app(&self) -> Option<&str> {
         self.annotations
             .get("argocd.argoproj.io/tracking-id")

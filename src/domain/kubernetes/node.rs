@@ -41,7 +41,6 @@ impl HasMeta for Node {
 
 impl Node {
     /// Returns the roles from the node's labels, in alphabetical order; `worker` if none is set.
-    #[must_use]
     pub fn roles(&self) -> Vec<&str> {
         let roles: Vec<&str> = self
             .meta

@@ -4,7 +4,6 @@ use crate::domain::{Labels, Meta, Node, NodeTerm, PodSpec, PodTerm, Port, Spread
 
 impl NodeTerm {
     /// Whether `node` meets all requirements of the term. An empty term matches no node.
-    #[must_use]
     pub fn accepts(&self, node: &Node) -> bool {
         let label = |key: &str| node.meta.labels.get(key).map(|value| &**value);
         !(self.labels.is_empty() && self.fields.is_empty())
@@ -34,7 +33,6 @@ impl PodSpec {
     }
 
     /// Whether its node selector and required affinity allow a node.
-    #[must_use]
     pub fn selects(&self, node: &Node) -> bool {
         let required = &self.affinity.node_required;
         node.meta.labels.contains(&self.node_selector)
@@ -42,7 +40,6 @@ impl PodSpec {
     }
 
     /// Whether the pod can be scheduled despite `taint`.
-    #[must_use]
     pub fn tolerates(&self, taint: &Taint) -> bool {
         &*taint.effect == "PreferNoSchedule"
             || self.tolerations.iter().any(|toleration| {

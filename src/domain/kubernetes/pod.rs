@@ -61,7 +61,6 @@ impl Pod {
     }
 
     /// Whether the pod stays on its node during a drain, as static pods and DaemonSet pods do.
-    #[must_use]
     pub fn stays_with_node(&self) -> bool {
         let owner = self.meta.controller();
         self.meta.annotations.has("kubernetes.io/config.mirror")
@@ -74,20 +73,17 @@ impl Pod {
     }
 
     /// Returns the status of the named container.
-    #[must_use]
     pub fn status_of(&self, container: &str) -> Option<&ContainerStatus> {
         self.all_statuses()
             .find(|status| *status.name == *container)
     }
 
     /// Returns the total restart count of all containers.
-    #[must_use]
     pub fn restarts(&self) -> i32 {
         self.all_statuses().map(|status| status.restarts).sum()
     }
 
     /// Returns the number of ready main containers.
-    #[must_use]
     pub fn ready_count(&self) -> usize {
         self.statuses.iter().filter(|status| status.ready).count()
     }
@@ -98,26 +94,22 @@ impl Pod {
     }
 
     /// Whether the pod has terminated and no longer holds resources.
-    #[must_use]
     pub fn is_finished(&self) -> bool {
         matches!(&*self.phase, "Succeeded" | "Failed")
     }
 
     /// Whether the pod has an `emptyDir` volume.
-    #[must_use]
     pub fn has_scratch(&self) -> bool {
         let mut volumes = self.spec.volumes.iter();
         volumes.any(|volume| matches!(volume.source, VolumeSource::EmptyDir { .. }))
     }
 
     /// Returns the effective request for `resource`, as the scheduler computes it.
-    #[must_use]
     pub fn request(&self, resource: &str) -> Quantity {
         self.spec.request(resource)
     }
 
     /// Returns the STATUS column of `kubectl get pods`.
-    #[must_use]
     pub fn status_word(&self) -> String {
         let mut status = if self.reason.is_empty() {
             self.phase.to_string()
@@ -276,7 +268,6 @@ pub struct Terminated {
 
 impl Terminated {
     /// Returns the termination reason, or else the signal or exit code.
-    #[must_use]
     pub fn word(&self) -> String {
         if !self.reason.is_empty() {
             self.reason.to_string()

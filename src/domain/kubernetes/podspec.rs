@@ -88,7 +88,6 @@ impl PodSpec {
     }
 
     /// Returns the container with the given name.
-    #[must_use]
     pub fn container(&self, name: &str) -> Option<&Container> {
         self.all_containers()
             .find(|container| *container.name == *name)
@@ -109,7 +108,6 @@ impl PodSpec {
     /// This is the larger of two amounts, plus overhead: the sum of main containers and sidecars,
     /// and the largest init container together with the sidecars started before it. A pod-level
     /// request replaces the containers' requests.
-    #[must_use]
     pub fn request(&self, resource: &str) -> Quantity {
         let container_total = || {
             let sum = self.effective(|container| {
@@ -126,7 +124,6 @@ impl PodSpec {
 
     /// Returns the effective limit, summed like [`Self::request`]; `None` unless the pod or every
     /// main container and sidecar has a limit.
-    #[must_use]
     pub fn limit(&self, resource: &str) -> Option<Quantity> {
         let limit = |container: &Container| container.limits.get(resource);
         let container_total = || {
@@ -249,7 +246,6 @@ pub struct Container {
 
 impl Container {
     /// Whether this init container keeps running alongside the main containers.
-    #[must_use]
     pub fn is_sidecar(&self) -> bool {
         &*self.restart_policy == "Always"
     }
@@ -540,7 +536,6 @@ pub struct Requirement {
 
 impl Requirement {
     /// Whether a label value (or its absence) meets it.
-    #[must_use]
     pub fn accepts(&self, value: Option<&str>) -> bool {
         let listed = |value: &str| self.values.iter().any(|candidate| **candidate == *value);
         let bound = || {
@@ -580,7 +575,6 @@ pub struct Selector {
 
 impl Selector {
     /// Whether it selects these labels.
-    #[must_use]
     pub fn matches(&self, labels: &Labels) -> bool {
         self.present
             && labels.contains(&self.labels)

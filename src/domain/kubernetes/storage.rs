@@ -51,14 +51,12 @@ impl HasMeta for Claim {
 impl Claim {
     /// Returns the name of the prime PVC, which the KubeVirt importer populates before it rebinds
     /// the PV to this PVC.
-    #[must_use]
     pub fn prime(&self) -> String {
         format!("prime-{}", self.meta.uid)
     }
 
     /// Returns the StorageClass from the field or the legacy annotation. `None` means the default
     /// one, empty means no class.
-    #[must_use]
     pub fn class_name(&self) -> Option<&Text> {
         self.class.as_ref().or_else(|| {
             self.meta
@@ -68,7 +66,6 @@ impl Claim {
     }
 
     /// Returns the node that the scheduler selected for a `WaitForFirstConsumer` PVC.
-    #[must_use]
     pub fn selected_node(&self) -> Option<&Text> {
         self.meta
             .annotations
@@ -76,7 +73,6 @@ impl Claim {
     }
 
     /// Returns the provisioner that was asked to provision the PVC.
-    #[must_use]
     pub fn provisioner(&self) -> Option<&Text> {
         self.meta
             .annotations
@@ -89,15 +85,13 @@ impl Claim {
     }
 
     /// Access modes as RWX, RWO, ROX and RWOP, joined by commas.
-    #[must_use]
     pub fn short_modes(&self) -> String {
         short_modes(&self.modes)
     }
 }
 
 /// Access modes in their short form, joined by commas.
-#[must_use]
-pub fn short_modes(modes: &[Text]) -> String {
+pub(crate) fn short_modes(modes: &[Text]) -> String {
     let short: Vec<&str> = modes
         .iter()
         .map(|mode| match &**mode {
@@ -178,7 +172,6 @@ pub enum Backend {
 
 impl Backend {
     /// NFS server and path, whether static or by CSI attributes (`server` and `share`).
-    #[must_use]
     pub fn nfs(&self) -> Option<(&str, &str)> {
         match self {
             Self::Nfs(server, path) => Some((server, path)),
@@ -217,7 +210,6 @@ impl HasMeta for StorageClass {
 
 impl StorageClass {
     /// Whether this is the default StorageClass.
-    #[must_use]
     pub fn is_default(&self) -> bool {
         self.meta
             .annotations
@@ -229,7 +221,6 @@ impl StorageClass {
     }
 
     /// Whether binding waits for a pod.
-    #[must_use]
     pub fn waits_for_consumer(&self) -> bool {
         &*self.binding == "WaitForFirstConsumer"
     }

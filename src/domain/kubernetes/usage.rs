@@ -52,7 +52,6 @@ impl Amounts {
 
 impl PodUsage {
     /// Creates a sample from CPU in cores and the working set in bytes.
-    #[must_use]
     pub fn new(pod: Key, cpu: Quantity, memory: Quantity) -> Self {
         Self {
             pod,
@@ -83,13 +82,11 @@ impl PodUsage {
     }
 
     /// CPU.
-    #[must_use]
     pub const fn cpu(&self) -> Quantity {
         self.total.cpu()
     }
 
     /// Memory.
-    #[must_use]
     pub const fn memory(&self) -> Quantity {
         self.total.memory()
     }
@@ -130,7 +127,6 @@ pub struct VolumeUsage {
 
 impl VolumeUsage {
     /// Returns the used fraction (1.0 is full); `None` if the file system reports no size.
-    #[must_use]
     #[allow(clippy::cast_precision_loss)] // only used for thresholds and bars
     pub fn share(&self) -> Option<f64> {
         (self.capacity > 0).then(|| self.used as f64 / self.capacity as f64)

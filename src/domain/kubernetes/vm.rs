@@ -46,7 +46,6 @@ impl HasMeta for Vm {
 impl Vm {
     /// Whether the VM is running, intentionally stopped or paused, or in transition, and KubeVirt
     /// reports no failure to create or start its VMI.
-    #[must_use]
     pub fn is_in_order(&self) -> bool {
         let conditions = self.conditions.as_slice();
         let is_normal = match &*self.status {
@@ -153,7 +152,6 @@ pub struct VmSpec {
 
 impl VmSpec {
     /// Virtual CPUs, at least 1.
-    #[must_use]
     pub fn vcpus(&self) -> u32 {
         let (cores, sockets, threads) = self.topology;
         cores.max(1) * sockets.max(1) * threads.max(1)
@@ -215,7 +213,6 @@ pub enum DiskSource {
 
 impl DiskSource {
     /// Returns the name of the backing PVC.
-    #[must_use]
     pub const fn claim(&self) -> Option<&Text> {
         match self {
             Self::Claim(name) | Self::DataVolume(name) => Some(name),
@@ -311,7 +308,6 @@ impl Vmi {
     /// Returns every reason why the VMI cannot be live-migrated; empty if it can be. The
     /// `LiveMigratable` condition reports only the first reason, so the others are derived from the
     /// spec.
-    #[must_use]
     pub fn immobile(&self) -> Vec<String> {
         let conditions = self.conditions.as_slice();
         if !conditions.fails("LiveMigratable") {

@@ -101,20 +101,17 @@ impl Workload {
     }
 
     /// Whether it has the `ReplicaFailure` condition: the API server rejects its pods.
-    #[must_use]
     pub fn is_refused(&self) -> bool {
         self.conditions.as_slice().holds("ReplicaFailure")
     }
 
     /// Returns a reference to the workload.
-    #[must_use]
     pub fn reference(&self) -> ObjectRef {
         self.kind.kind().at(&self.meta.key)
     }
 
     /// Returns the pod ordinal in the name of a PVC created by this StatefulSet; `None` for any
     /// other PVC.
-    #[must_use]
     pub fn number_of_claim(&self, name: &str) -> Option<i32> {
         self.claim_templates.iter().find_map(|(template, _)| {
             let rest = name.strip_prefix(&**template)?.strip_prefix('-')?;
@@ -124,7 +121,6 @@ impl Workload {
     }
 
     /// Formats the readiness, such as `1 of 3 ready`.
-    #[must_use]
     pub fn ready_words(&self) -> String {
         format!("{} of {} ready", self.ready, self.desired)
     }

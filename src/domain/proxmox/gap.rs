@@ -101,7 +101,6 @@ impl PveGap {
 
 impl PveState {
     /// Whether the first round of details has been read or has failed.
-    #[must_use]
     pub fn is_complete(&self) -> bool {
         !self
             .gaps

@@ -22,7 +22,6 @@ pub enum GuestKind {
 
 impl GuestKind {
     /// Returns the name used in API paths.
-    #[must_use]
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Lxc => "lxc",
@@ -124,7 +123,6 @@ impl Guest {
 
     /// Formats a guest's status and lock. This text is compared as a precondition just before the
     /// guest is changed.
-    #[must_use]
     pub fn standing(status: &str, lock: &str) -> String {
         if lock.is_empty() {
             status.to_owned()
@@ -136,7 +134,6 @@ impl Guest {
 
 impl GuestChange {
     /// Describes the task.
-    #[must_use]
     pub fn describe(&self) -> &str {
         task_words(&self.task)
     }
@@ -288,8 +285,7 @@ pub struct PveTask {
 
 /// Describes a task type: `vzstop` and `qmstop` are both `stop`. An unknown type is returned
 /// unchanged, because the set of types is open-ended.
-#[must_use]
-pub fn task_words(kind: &str) -> &str {
+pub(crate) fn task_words(kind: &str) -> &str {
     let action = ["vz", "qm", "ha"]
         .into_iter()
         .find_map(|prefix| kind.strip_prefix(prefix))
@@ -319,13 +315,11 @@ pub fn task_words(kind: &str) -> &str {
 
 impl PveTask {
     /// Describes the task.
-    #[must_use]
     pub fn describe(&self) -> &str {
         task_words(&self.kind)
     }
 
     /// Whether the task can change a guest's run state.
-    #[must_use]
     pub fn changes_state(&self) -> bool {
         let action = ["vz", "qm", "ha"]
             .into_iter()
@@ -351,7 +345,6 @@ impl PveTask {
 
     /// Whether the task ended with an error. If its worker vanished, the result is unknown rather
     /// than failed.
-    #[must_use]
     pub fn failed(&self) -> bool {
         self.ended.is_some()
             && !self.status.is_empty()
@@ -375,7 +368,6 @@ impl MissingRight {
     /// Returns instructions for showing the hidden data with the fewest privileges, and names what
     /// else they allow. Every role goes on `/`, because an ACL on a deeper path replaces the roles
     /// inherited from there.
-    #[must_use]
     pub fn grant(&self) -> String {
         let role_with = |privileges: &str| {
             format!(

@@ -1,9 +1,6 @@
 //! Finds what a patch takes away from the objects that run: the objects themselves, hosts, ports, volumes and settings.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    path::Path,
-};
+use std::{collections::BTreeMap, path::Path};
 
 use serde_json::Value;
 
@@ -14,10 +11,9 @@ use crate::{
     },
     domain::{
         Kind, Object, ObjectRef,
-        declared::manifest::{Rendered, annotation, is_rendered_as, kind, object_of, without_hash},
+        declared::manifest::{Rendered, annotation, is_rendered_as, object_of, without_hash},
         edit::{EditOp, FieldPath},
         fate::{Fate, LeftBecause, Recreation},
-        json::{printed, text},
         label,
     },
     insight::revisions::diff,

@@ -54,7 +54,6 @@ pub enum GlassError {
 
 impl Glass {
     /// Creates a glass that can never be broken.
-    #[must_use]
     pub const fn locked(reason: ReadOnly) -> Self {
         Self {
             locked: Some(reason),
@@ -64,13 +63,11 @@ impl Glass {
     }
 
     /// Whether the glass can never be broken.
-    #[must_use]
     pub const fn is_welded(&self) -> bool {
         self.locked.is_some()
     }
 
     /// Returns the error for a glass that can never be broken, or `None` if it can be.
-    #[must_use]
     pub fn seal(&self) -> Option<GlassError> {
         self.locked.map(GlassError::Welded)
     }
@@ -150,7 +147,6 @@ impl Glass {
     }
 
     /// Returns the seconds for which the glass stays open for a context, or `None` if it is closed.
-    #[must_use]
     pub fn open_for(&self, context: &str, now: Time) -> Option<i64> {
         let broken = self
             .broken
@@ -161,7 +157,6 @@ impl Glass {
     }
 
     /// Returns the reason for which the glass is open for a context. Empty if it is closed.
-    #[must_use]
     pub fn reason_for(&self, context: &str, now: Time) -> &str {
         match self.open_for(context, now) {
             Some(_) => self.reason(),
@@ -170,7 +165,6 @@ impl Glass {
     }
 
     /// Returns the reason given when the glass was last broken.
-    #[must_use]
     pub fn reason(&self) -> &str {
         self.broken.as_ref().map_or("", |broken| &broken.reason)
     }

@@ -57,14 +57,12 @@ impl ClearedCommand {
 
 /// Whether a command needs a confirmation. It does not if every part is approved and no shell
 /// interprets it. In the console, a change still needs the glass to be broken.
-#[must_use]
-pub fn is_asked(classification: &Classification) -> bool {
+pub(crate) fn is_asked(classification: &Classification) -> bool {
     classification.verdict != Verdict::Allowed || classification.is_interpreted()
 }
 
 /// Whether a command runs without the glass in the console: it is read-only, and no shell
 /// interprets it.
-#[must_use]
-pub fn runs_freely(classification: &Classification) -> bool {
+pub(crate) fn runs_freely(classification: &Classification) -> bool {
     classification.verdict == Verdict::Allowed && !classification.is_recorded()
 }

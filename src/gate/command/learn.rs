@@ -6,8 +6,7 @@ use crate::journal::Registry;
 /// The pattern to add to the approved list for this command's verb. `None` for a destructive or
 /// unknown command, for several commands, and for one that the list marks as always needing a
 /// confirmation.
-#[must_use]
-pub fn learnable(line: &str, registry: &Registry) -> Option<String> {
+pub(crate) fn learnable(line: &str, registry: &Registry) -> Option<String> {
     let classification = judge_line(line, registry);
     let [part] = classification.parts.as_slice() else {
         return None;

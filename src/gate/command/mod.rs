@@ -32,12 +32,13 @@ pub(crate) use catalog::terminal::TerminalUse;
 pub(crate) use change::TypedCommand;
 pub use classify::{judge_line, judge_words};
 pub(crate) use cleared::ClearedCommand;
-pub use cleared::{is_asked, runs_freely};
+pub(crate) use cleared::{is_asked, runs_freely};
 pub(crate) use kubeconfig::{KubeconfigChange, kubeconfig_changes};
-pub use learn::learnable;
-pub use lexer::{Line, Redirect, Simple, Word, lex};
+pub(crate) use learn::learnable;
+pub use lexer::lex;
+pub(crate) use lexer::{Line, Simple, Word};
 pub(crate) use normalize::program_words;
-pub use pipeline::pipeline;
+pub(crate) use pipeline::pipeline;
 pub(crate) use playbook::{ANSIBLE_PLAYBOOK, PlaybookCommand};
 pub(crate) use port_forward::PortForward;
 pub(crate) use profile_rules::{BrokenRule, broken_rules};
@@ -48,10 +49,10 @@ pub(super) use to_plan::is_drain;
 
 pub(crate) use to_plan::edited_object;
 pub use to_plan::plan_command;
-pub use verdict::{Classification, Part, Verdict};
+pub use verdict::Verdict;
+pub(crate) use verdict::{Classification, Part};
 
 /// Whether a tool is in the catalog.
-#[must_use]
-pub fn is_known_tool(name: &str) -> bool {
+pub(crate) fn is_known_tool(name: &str) -> bool {
     catalog::find_tool(name).is_some() || catalog::terminal::terminal_rules(name).next().is_some()
 }

@@ -7,8 +7,7 @@ use super::{Simple, Word, lex, words::strip_syntax};
 const COMMAND_BUILDERS: [&str; 2] = ["xargs", "parallel"];
 
 /// The line with every word quoted, if it is a plain pipeline.
-#[must_use]
-pub fn pipeline(text: &str) -> Option<String> {
+pub(crate) fn pipeline(text: &str) -> Option<String> {
     let line = lex(text);
     let only_pipes = line.whole && !line.shell && line.commands.len() == line.pipes + 1;
     if line.pipes == 0 || !only_pipes || !line.commands.iter().all(is_literal) {

@@ -18,7 +18,6 @@ pub enum Verdict {
 
 impl Verdict {
     /// The verdict's name in JSON.
-    #[must_use]
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Allowed => "allowed",
@@ -104,13 +103,11 @@ pub struct Classification {
 
 impl Classification {
     /// Whether the line may change something, and so is written to the journal.
-    #[must_use]
     pub fn is_recorded(&self) -> bool {
         self.tier > Tier::Observe || self.is_interpreted()
     }
 
     /// Whether a shell expands the line, so that what runs may differ from what was classified.
-    #[must_use]
     pub const fn is_interpreted(&self) -> bool {
         self.shell && !self.only_pipes
     }

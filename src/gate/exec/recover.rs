@@ -26,7 +26,7 @@ pub struct Settled {
 
 /// Read-only clients used to find the outcome of an interrupted change.
 #[derive(Clone, Copy)]
-pub struct Readers<'a> {
+pub(crate) struct Readers<'a> {
     /// The cluster's reader.
     pub kube: Option<&'a KubeReader>,
     /// The Proxmox VE installations.

@@ -72,7 +72,6 @@ pub struct Standing {
 
 impl Standing {
     /// Takes a snapshot of an application's state.
-    #[must_use]
     pub fn of(app: &App) -> Self {
         let resources = app.resources.iter().map(|resource| {
             format!(

@@ -19,7 +19,6 @@ pub enum DryRun {
 
 impl DryRun {
     /// Describes the result for the dialog and the journal.
-    #[must_use]
     pub fn describe(&self) -> String {
         match self {
             Self::Passed => "the server would accept it".into(),

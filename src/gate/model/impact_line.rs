@@ -18,9 +18,9 @@ pub enum ImpactLevel {
 }
 
 /// The journal's prefix for a line about something that was not checked.
-pub const UNKNOWN: &str = "unknown: ";
+pub(crate) const UNKNOWN: &str = "unknown: ";
 /// The journal's prefix for a line about how to make the change in Git.
-pub const GIT_WAY: &str = "Git way: ";
+pub(crate) const GIT_WAY: &str = "Git way: ";
 
 /// One line of the impact.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -63,7 +63,6 @@ pub(in crate::gate) struct ListEntry {
 
 impl ImpactLine {
     /// A line about one object, or about the whole change.
-    #[must_use]
     pub fn new(level: ImpactLevel, text: impl Into<String>) -> Self {
         Self {
             level,
@@ -156,7 +155,6 @@ impl ImpactLine {
     }
 
     /// Formats the line for the journal, with a prefix in place of the symbol.
-    #[must_use]
     pub fn recorded(&self) -> String {
         let head = match self.level {
             ImpactLevel::Git => GIT_WAY,

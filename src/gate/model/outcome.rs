@@ -104,7 +104,6 @@ impl Outcome {
     }
 
     /// Describes the outcome for the screen and the journal.
-    #[must_use]
     pub fn describe(&self) -> String {
         match self {
             Self::Done(text) => format!("done: {text}"),

@@ -25,7 +25,6 @@ impl SyncOptions {
     };
 
     /// Its tier. Options that can delete resources are destructive.
-    #[must_use]
     pub const fn tier(self) -> Tier {
         if self.dry_run {
             Tier::Nudge

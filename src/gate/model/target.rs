@@ -24,7 +24,6 @@ pub struct Target {
 
 impl Target {
     /// A target that is titled and confirmed by its own name.
-    #[must_use]
     pub fn new(object: ObjectRef, uid: impl Into<String>, version: impl Into<String>) -> Self {
         Self {
             uid: uid.into(),
@@ -36,7 +35,6 @@ impl Target {
     }
 
     /// Its form in the journal, with the UID.
-    #[must_use]
     pub fn recorded(&self) -> String {
         format!("{} uid {}", self.object.short(), self.uid)
     }

@@ -32,7 +32,6 @@ impl Tier {
     ];
 
     /// Its name in the configuration and in JSON.
-    #[must_use]
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Observe => "observe",
@@ -44,7 +43,6 @@ impl Tier {
     }
 
     /// Parses a tier's name.
-    #[must_use]
     pub fn parse(name: &str) -> Option<Self> {
         Self::ALL
             .into_iter()

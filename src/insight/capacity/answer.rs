@@ -46,7 +46,6 @@ pub struct Reason {
 
 impl Answer {
     /// Returns `GO`, `CAUTION` or `NO-GO`.
-    #[must_use]
     pub const fn verdict(&self) -> &'static str {
         match self.level {
             Level::Off | Level::Ok => "GO",
@@ -56,7 +55,6 @@ impl Answer {
     }
 
     /// Describes the larger of the CPU and memory shares, as in `25 % of the cluster's memory`.
-    #[must_use]
     pub fn consumes(&self) -> String {
         let [cpu, memory] = self.share;
         let (share, resource) = if cpu > memory {

@@ -19,8 +19,7 @@ use crate::{
 const MAX_NODES: usize = 32;
 
 /// Whether the cluster has a size at which the loss of a single node is worth simulating.
-#[must_use]
-pub fn is_small(inventory: &Inventory) -> bool {
+pub(crate) fn is_small(inventory: &Inventory) -> bool {
     (2..=MAX_NODES).contains(&inventory.nodes.len())
 }
 

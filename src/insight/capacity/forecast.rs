@@ -440,7 +440,6 @@ impl Forecast {
     pub(crate) const MAX_REPLICAS: usize = 1000;
 
     /// Forecasts the loss of a node, whose pods all need another one.
-    #[must_use]
     pub fn of_loss(inventory: &Inventory, node: &str) -> Self {
         Scenario::loss(Simulation::new(&Snapshot::new(inventory)), node).forecast()
     }

@@ -44,7 +44,6 @@ pub struct Stranded {
 impl Loss {
     /// Describes the pods that cannot be scheduled, as in `2 VMs, 1 pod (memory)`. Empty if all
     /// can be.
-    #[must_use]
     pub fn describe(&self) -> String {
         let vms = self
             .stranded

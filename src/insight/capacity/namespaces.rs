@@ -10,7 +10,7 @@ use crate::{
 
 /// The resources that a namespace takes up in the cluster.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct NamespaceUse {
+pub(crate) struct NamespaceUse {
     /// Its name.
     pub name: Text,
     /// CPU in cores; `allocatable` is that of the cluster.
@@ -24,8 +24,7 @@ pub struct NamespaceUse {
 }
 
 /// Returns all namespaces whose pods hold resources, largest memory request first.
-#[must_use]
-pub fn namespaces(inventory: &Inventory) -> Vec<NamespaceUse> {
+pub(crate) fn namespaces(inventory: &Inventory) -> Vec<NamespaceUse> {
     let mut sums: BTreeMap<&Text, (RequestTotals, Option<[Quantity; 2]>)> = BTreeMap::new();
     let holds_resources = |pod: &&std::sync::Arc<_>| {
         let pod: &crate::domain::Pod = pod;

@@ -21,19 +21,16 @@ pub struct Share {
 
 impl Share {
     /// Returns the requests as a fraction of allocatable.
-    #[must_use]
     pub fn requested_share(&self) -> Option<f64> {
         self.requested.share_of(self.allocatable)
     }
 
     /// Returns the usage as a fraction of allocatable.
-    #[must_use]
     pub fn used_share(&self) -> Option<f64> {
         self.used?.share_of(self.allocatable)
     }
 
     /// Returns the amount that can still be requested.
-    #[must_use]
     pub fn free(&self) -> Quantity {
         self.allocatable.minus(self.requested).max(Quantity::ZERO)
     }
@@ -105,8 +102,7 @@ pub struct Cluster {
 }
 
 /// Returns the capacity of every node, ordered by name.
-#[must_use]
-pub fn nodes(inventory: &Inventory, profile: &Profile) -> Vec<NodeCapacity> {
+pub(crate) fn nodes(inventory: &Inventory, profile: &Profile) -> Vec<NodeCapacity> {
     inventory
         .nodes
         .iter()
@@ -133,8 +129,7 @@ pub(crate) fn uncounted_pods(inventory: &Inventory) -> Option<&'static str> {
 }
 
 /// Returns the capacity of one node.
-#[must_use]
-pub fn of_node(inventory: &Inventory, profile: &Profile, node: &Node) -> NodeCapacity {
+pub(crate) fn of_node(inventory: &Inventory, profile: &Profile, node: &Node) -> NodeCapacity {
     let name = node.meta.name();
     let facts = profile.blades.get(&**name);
     let usage = inventory.node_usage.get(name);
@@ -190,7 +185,6 @@ impl NodeCapacity {
     }
 
     /// Describes the requests, as in `86 % cpu, 71 % memory requested`.
-    #[must_use]
     pub fn asked_words(&self) -> String {
         let percent = |share: Option<f64>| share.unwrap_or_default() * 100.0;
         format!(
@@ -231,8 +225,7 @@ fn level(cpu: &Share, memory: &Share, (warning, critical): (f64, f64)) -> Level 
 
 /// Returns the totals over all nodes. A node that is cordoned or not ready has no free capacity:
 /// only the requested part of its allocatable resources is counted.
-#[must_use]
-pub fn cluster(inventory: &Inventory, profile: &Profile, nodes: &[NodeCapacity]) -> Cluster {
+pub(crate) fn cluster(inventory: &Inventory, profile: &Profile, nodes: &[NodeCapacity]) -> Cluster {
     let mut sum = Cluster {
         ready: (nodes.iter().filter(|node| node.ready).count(), nodes.len()),
         ..Cluster::default()

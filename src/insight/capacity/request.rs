@@ -9,7 +9,8 @@ use crate::domain::{CompactSort, Labels, Profile, Quantity, Size, Text, Tolerati
 const MAX_REPLICAS: u32 = 1000;
 
 /// The syntax of a workload request, for messages and help.
-pub const GRAMMAR: &str = "[N x] SIZE or CPU/MEMORY [CLASS/SIZE] [LABEL=VALUE] [tolerate:TAINT]";
+pub(crate) const GRAMMAR: &str =
+    "[N x] SIZE or CPU/MEMORY [CLASS/SIZE] [LABEL=VALUE] [tolerate:TAINT]";
 
 /// A workload to simulate.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -95,8 +96,7 @@ pub(super) fn format_bytes(amount: Quantity) -> String {
 }
 
 /// Returns the sizes defined in a profile: workloads, then VMs, each in ascending order.
-#[must_use]
-pub fn sizes(profile: &Profile) -> Vec<Footprint> {
+pub(crate) fn sizes(profile: &Profile) -> Vec<Footprint> {
     let workloads = profile.sizes.iter().map(|size| (size, false));
     let vms = profile.vm_sizes.iter().map(|size| (size, true));
     let mut all: Vec<Footprint> = workloads

@@ -7,7 +7,7 @@ use crate::{
 
 /// The usage of one StorageClass.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct ClassUse {
+pub(crate) struct ClassUse {
     /// The name of the StorageClass.
     pub class: Text,
     /// Number of PVCs of this class.
@@ -32,17 +32,15 @@ impl ClassUse {
     }
 
     /// Returns the used fraction (1.0 = full).
-    #[must_use]
     #[allow(clippy::cast_precision_loss)] // only a ratio
-    pub fn share(&self) -> Option<f64> {
+    pub(crate) fn share(&self) -> Option<f64> {
         let (used, total) = self.fill?;
         (total > 0).then(|| used as f64 / total as f64)
     }
 }
 
 /// Returns the usage of every StorageClass, sorted by name.
-#[must_use]
-pub fn classes(inventory: &Inventory, profile: &Profile) -> Vec<ClassUse> {
+pub(crate) fn classes(inventory: &Inventory, profile: &Profile) -> Vec<ClassUse> {
     inventory
         .classes
         .iter()

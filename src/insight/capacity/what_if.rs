@@ -26,7 +26,6 @@ use crate::{
 const MAX_SAMPLED_VMS: usize = 50;
 
 /// Schedules all replicas of a request in a simulation and assesses the result.
-#[must_use]
 pub fn what_if(inventory: &Inventory, profile: &Profile, request: &WorkloadRequest) -> Answer {
     let pod = replica_pod(inventory, request);
     let (answer, _) = simulate(&Snapshot::new(inventory), profile, request, &pod);
@@ -35,7 +34,6 @@ pub fn what_if(inventory: &Inventory, profile: &Profile, request: &WorkloadReque
 
 /// Like [`what_if`], but also simulates the loss of each node afterwards, which takes longer on
 /// large clusters.
-#[must_use]
 pub fn with_reserve(inventory: &Inventory, profile: &Profile, request: &WorkloadRequest) -> Answer {
     let pod = replica_pod(inventory, request);
     let snapshot = Snapshot::new(inventory);

@@ -54,7 +54,6 @@ fn label(cause: &str, confidence: f64) -> String {
 
 impl Incident {
     /// `confirmed`, `likely`, `possible` or `unknown`.
-    #[must_use]
     pub fn certainty(&self) -> &'static str {
         word(&self.cause, self.confidence)
     }
@@ -67,7 +66,6 @@ impl Incident {
 
 impl Cause {
     /// `confirmed`, `likely`, `possible` or `unknown`.
-    #[must_use]
     pub fn certainty(&self) -> &'static str {
         word(&self.id, self.confidence)
     }

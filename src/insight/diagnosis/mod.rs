@@ -63,14 +63,14 @@ pub(crate) use reads::{
 };
 pub(crate) use review::{Grounds, Review};
 pub(crate) use rules::openshift::{cluster_version::is_shipped, olm::same_unpack};
-pub use rules::scheduling::message::unplaced;
+pub(crate) use rules::scheduling::message::unplaced;
 pub(crate) use runbook::edit::DeclaredEdit;
+pub(crate) use runbook::lazy_regex::LazyRegex;
 pub use runbook::load::{RunbookError, bundled_runbooks, parse_runbooks};
-pub use runbook::{
-    Hit, LOG_TOPICS, Pattern, Runbook, Runbooks,
-    template::{Facts, fill, fill_title},
-};
-pub use runbook::{lazy_regex::LazyRegex, topics::Topics};
+pub(crate) use runbook::template::{Facts, fill};
+pub(crate) use runbook::topics::Topics;
+pub(crate) use runbook::{Hit, Pattern, Runbook};
+pub use runbook::{LOG_TOPICS, Runbooks};
 pub(crate) use spec::addresses;
 pub(crate) use spec::ports::{is_auxiliary as is_auxiliary_port, target as target_port};
 pub(crate) use types::reference as serialize_reference;
@@ -139,7 +139,6 @@ pub(crate) enum Description {
 }
 
 /// Diagnoses one object. Returns `None` if the object is unknown.
-#[must_use]
 pub fn diagnose(input: &DiagnosisInput<'_>, subject: &ObjectRef) -> Option<Diagnosis> {
     conclusion_of(input, subject, &Arc::default()).map(Conclusion::into_diagnosis)
 }

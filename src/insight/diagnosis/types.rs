@@ -93,7 +93,6 @@ pub struct Evidence {
 impl Evidence {
     /// Returns the prefix to display, so that counter-evidence is never mistaken for supporting
     /// evidence.
-    #[must_use]
     pub const fn side(&self) -> &'static str {
         if self.supports {
             ""
@@ -104,7 +103,6 @@ impl Evidence {
 
     /// Returns the quote for display on its own. A bare `true` or `0` is prefixed with its field,
     /// without which it means nothing.
-    #[must_use]
     pub fn alone(&self) -> String {
         let is_bare = self.quote.parse::<bool>().is_ok() || self.quote.parse::<i64>().is_ok();
         match self.reference.strip_prefix(&format!("{} ", self.object)) {
@@ -168,7 +166,6 @@ pub struct Check {
 
 impl Check {
     /// Creates a check.
-    #[must_use]
     pub fn new(title: impl Into<String>, result: CheckResult, detail: impl Into<String>) -> Self {
         Self {
             title: title.into(),
@@ -181,7 +178,6 @@ impl Check {
 impl Cause {
     /// Returns the text used to search past records for this cause: its id, title, object and first
     /// evidence.
-    #[must_use]
     pub fn telling(&self) -> String {
         let mut text = format!("{} {} {}", self.id, self.title, self.object);
         for evidence in self.evidence.iter().take(2) {
@@ -194,7 +190,6 @@ impl Cause {
 
 impl Diagnosis {
     /// Returns the most likely cause.
-    #[must_use]
     pub fn first(&self) -> Option<&Cause> {
         self.causes.first()
     }

@@ -16,7 +16,6 @@ pub enum Level {
 
 impl Level {
     /// Returns the name used in machine-readable output, where `Off` is reported as `ok`.
-    #[must_use]
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Off | Self::Ok => "ok",
@@ -26,7 +25,6 @@ impl Level {
     }
 
     /// The level of `share` (1.0 = all); a share at the threshold counts as over it.
-    #[must_use]
     pub fn of(share: Option<f64>, warning: f64, critical: f64) -> Self {
         match share {
             Some(share) if share >= critical => Self::Critical,

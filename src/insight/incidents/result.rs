@@ -43,7 +43,6 @@ pub struct Scan {
 impl Scan {
     /// Returns the logs worth fetching: one for each container of a failing workload, worst
     /// incident first.
-    #[must_use]
     pub fn wanted(&self) -> Vec<LogKey> {
         let leading = self
             .incidents
@@ -141,7 +140,6 @@ impl Scan {
     }
 
     /// Returns the incident whose root is `object`, or else one that affects it.
-    #[must_use]
     pub fn incident_of(&self, object: &ObjectRef) -> Option<&Incident> {
         incident_of(&self.incidents, object)
     }

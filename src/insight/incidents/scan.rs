@@ -37,7 +37,6 @@ type Examined = (Option<Arc<Conclusion>>, Symptom);
 
 /// Returns the incident among `incidents` whose root is `object`, or else one that affects it. An
 /// alert that stands alone comes last.
-#[must_use]
 pub fn incident_of<'a>(incidents: &'a [Incident], object: &ObjectRef) -> Option<&'a Incident> {
     let mut all = incidents.iter().filter(|incident| !incident.is_alert());
     let is_root = |incident: &&Incident| incident.subject == *object || incident.root == *object;
@@ -48,14 +47,12 @@ pub fn incident_of<'a>(incidents: &'a [Incident], object: &ObjectRef) -> Option<
 }
 
 /// Scans the whole inventory.
-#[must_use]
 pub fn survey(input: &DiagnosisInput<'_>) -> Scan {
     survey_with(input, &[])
 }
 
 /// Scans the whole inventory and also diagnoses the objects in `also`, which create no incidents of
 /// their own.
-#[must_use]
 pub fn survey_with(input: &DiagnosisInput<'_>, also: &[ObjectRef]) -> Scan {
     Cache::default().scan(input, also)
 }

@@ -44,7 +44,6 @@ pub struct Incident {
 
 impl Incident {
     /// Number of objects that it blocks.
-    #[must_use]
     pub fn blocked(&self) -> usize {
         self.holds_up
             .iter()
@@ -60,13 +59,11 @@ impl Incident {
     }
 
     /// The id of its cause, if one was found.
-    #[must_use]
     pub fn known_cause(&self) -> Option<&str> {
         Some(&*self.cause).filter(|cause| says_why(cause, self.confidence))
     }
 
     /// Summarizes the blocked objects, as in `3 PVCs · 4 pods · 2 apps`; may be empty.
-    #[must_use]
     pub fn holds_up_words(&self) -> String {
         // A VM and its instance are one VM.
         let vms: BTreeSet<&Key> = self
@@ -132,7 +129,6 @@ pub struct Consequence {
 
 impl Consequence {
     /// Returns the count and kind, as in `3 PVCs`.
-    #[must_use]
     pub fn describe(&self) -> String {
         let count = self.objects.len();
         let (singular, plural) = match &*self.kind {

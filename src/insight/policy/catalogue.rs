@@ -28,14 +28,12 @@ pub struct Catalogue(BTreeMap<Text, Rule>);
 
 impl Catalogue {
     /// Returns the built-in rules.
-    #[must_use]
     pub fn new() -> Self {
         // the text is compiled in, and a test checks that it parses
         Self(toml::from_str(TEXT).unwrap_or_default())
     }
 
     /// Returns the rule with this id, together with the catalogue's copy of the id.
-    #[must_use]
     pub fn get(&self, id: &str) -> Option<(&Text, &Rule)> {
         self.0.get_key_value(id)
     }

@@ -23,7 +23,6 @@ impl Severity {
     pub const ALL: [Self; 4] = [Self::Critical, Self::High, Self::Medium, Self::Low];
 
     /// Returns the lowercase name.
-    #[must_use]
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Critical => "critical",
@@ -74,13 +73,11 @@ pub struct Place {
 
 impl Place {
     /// Returns the object without the container.
-    #[must_use]
     pub fn object(&self) -> ObjectRef {
         ObjectRef::new(&self.kind, &self.namespace, &self.name)
     }
 
     /// `kind/namespace/name`, and the container after a colon.
-    #[must_use]
     pub fn short(&self) -> String {
         let object = self.object().short();
         match &self.container {

@@ -34,9 +34,10 @@ use crate::{
     inventory::Inventory,
 };
 
-pub use catalogue::{Catalogue, Rule};
+pub use catalogue::Catalogue;
 pub use extras::Extras;
-pub use finding::{Finding, Fix, Owner, Place, PolicyEvidence, Severity, Suppressed, Unjudged};
+pub use finding::Finding;
+pub(crate) use finding::{Fix, Owner, Place, PolicyEvidence, Severity, Suppressed, Unjudged};
 pub(crate) use image_reference::{
     database_port, health_command, is_database_image, is_floating, repository as image_repository,
 };
@@ -77,14 +78,12 @@ pub struct Evaluation {
 
 impl Evaluation {
     /// Returns the worst severity among the findings that are not suppressed.
-    #[must_use]
     pub fn worst(&self) -> Option<Severity> {
         self.open().map(|finding| finding.severity).min()
     }
 
     /// Returns one line for each reason that rules were not checked, and one for the kinds assumed
     /// absent.
-    #[must_use]
     pub fn gaps(&self) -> Vec<String> {
         let unchecked = self.not_judged.iter().map(|gap| {
             if gap.rules.is_empty() {
@@ -109,7 +108,6 @@ impl Evaluation {
 }
 
 /// Evaluates all rules.
-#[must_use]
 pub fn judge(input: &Question<'_>) -> Evaluation {
     let Question {
         inventory,

@@ -28,13 +28,12 @@ use crate::{
     inventory::Inventory,
 };
 
-pub use types::Symptom;
+pub(crate) use types::Symptom;
 
 /// Seconds that a new pod, PVC or VM may take to become ready before it counts as a symptom.
 pub(crate) const GRACE_SECONDS: i64 = 120;
 
 /// Returns all symptoms, worst first, then newest first.
-#[must_use]
 pub fn symptoms(inventory: &Inventory, profile: &Profile, now: Time) -> Vec<Symptom> {
     if inventory.is_unapplied() {
         return Vec::new();

@@ -26,7 +26,6 @@ pub enum ChangeKind {
 
 impl ChangeKind {
     /// Returns the label shown in the timeline.
-    #[must_use]
     pub const fn word(self) -> &'static str {
         match self {
             Self::Rollout => "rollout",
@@ -40,7 +39,6 @@ impl ChangeKind {
     }
 
     /// Whether this is a symptom of a problem, rather than a change that someone made.
-    #[must_use]
     pub const fn is_symptom(self) -> bool {
         matches!(self, Self::Event | Self::Condition | Self::Restart)
     }

@@ -18,7 +18,7 @@ pub use change::{ChangeKind, TimedChange};
 
 /// The last change before the first symptom.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Suspect {
+pub(crate) struct Suspect {
     /// The change.
     pub change: TimedChange,
     /// Seconds between it and the first symptom.
@@ -32,8 +32,7 @@ pub struct Suspect {
 impl Suspect {
     /// Describes the change, as in `deploy/media/sonarr: image 4 → next, synced 3f2c1ab
     /// automatically`. It may contain text from the cluster: sanitize it before display.
-    #[must_use]
-    pub fn describe(&self) -> String {
+    pub(crate) fn describe(&self) -> String {
         let by = self
             .brought_by
             .as_ref()
@@ -50,7 +49,6 @@ const MAX_RELATED: usize = 2000;
 
 /// Returns the changes of an object and its related objects, or of everything, oldest first.
 /// `actions` are the entries from the console's own journal.
-#[must_use]
 pub fn timeline(
     inventory: &Inventory,
     subject: Option<&ObjectRef>,
@@ -156,8 +154,7 @@ fn reach(
 
 /// Returns the last change before the first symptom in a timeline; `None` if there is no symptom or
 /// nothing changed in the day before it.
-#[must_use]
-pub fn suspect(changes: &[TimedChange]) -> Option<Suspect> {
+pub(crate) fn suspect(changes: &[TimedChange]) -> Option<Suspect> {
     const DAY: i64 = 86_400;
     let first = changes.iter().find(|entry| entry.kind.is_symptom())?;
     let change = changes

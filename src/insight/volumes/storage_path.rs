@@ -91,7 +91,6 @@ fn stage_of(cause: &str) -> Option<usize> {
 
 /// Returns the stages of a PVC, marking the one at which its diagnosis finds it blocked. Those after
 /// the mount are listed only while the PVC is at them.
-#[must_use]
 pub fn storage_path(inventory: &Inventory, claim: &Claim, diagnosis: &Diagnosis) -> Vec<Stage> {
     let path = ClaimPath::new(inventory, claim);
     let current = path.current_stage(diagnosis);

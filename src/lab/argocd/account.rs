@@ -74,7 +74,6 @@ impl Account {
 }
 
 /// Returns a token for an account. It has the form of a JWT, with the lab's secret as signature.
-#[must_use]
 pub(crate) fn token(secret: &str, account: Account, state: Wear) -> String {
     let head = BASE64.encode(r#"{"alg":"HS256","typ":"JWT"}"#);
     let kind = if account == Account::Admin {

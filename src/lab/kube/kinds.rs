@@ -599,7 +599,6 @@ pub(crate) const KINDS: &[ServedKind] = &[
 ];
 
 /// Looks up a kind by API group and plural name.
-#[must_use]
 pub(crate) fn served(group: &str, plural: &str) -> Option<&'static ServedKind> {
     KINDS
         .iter()
@@ -607,7 +606,6 @@ pub(crate) fn served(group: &str, plural: &str) -> Option<&'static ServedKind> {
 }
 
 /// Looks up a kind by name.
-#[must_use]
 pub(crate) fn of_kind(kind: &str) -> Option<&'static ServedKind> {
     KINDS.iter().find(|served| served.kind == kind)
 }
@@ -626,7 +624,6 @@ impl ServedKind {
     }
 
     /// Returns `group/version`, or `v1` for the core group.
-    #[must_use]
     pub(crate) fn api_version(&self) -> String {
         if self.group.is_empty() {
             self.version.into()

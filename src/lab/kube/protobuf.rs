@@ -25,7 +25,6 @@ pub(crate) enum Encoding {
 
 /// Returns the first accepted media type that the kind supports, with its parameters. Custom
 /// resources support protobuf only for metadata, and tables are always JSON.
-#[must_use]
 pub(super) fn choose<'a>(kind: &ServedKind, accept: &'a str) -> Option<(Encoding, &'a str)> {
     if accept.trim().is_empty() {
         return Some((Encoding::Json, ""));
@@ -98,13 +97,11 @@ fn unwrap_envelope(body: &[u8]) -> Option<Vec<u8>> {
 }
 
 /// Converts an object that was sent in protobuf to JSON.
-#[must_use]
 pub(super) fn decode_object(kind: &ServedKind, body: &[u8]) -> Option<Value> {
     decode::object(kind, &unwrap_envelope(body)?)
 }
 
 /// Parses a request body into JSON. The body is an access review or eviction in protobuf, or JSON.
-#[must_use]
 pub(super) fn body(path: &str, body: &[u8]) -> Option<Value> {
     let Some(raw) = unwrap_envelope(body) else {
         return if body.is_empty() {

@@ -28,19 +28,16 @@ pub(super) struct KubeRequest {
 
 impl KubeRequest {
     /// Returns a query parameter, or an empty string if it is absent.
-    #[must_use]
     pub(super) fn param(&self, name: &str) -> &str {
         self.query.get(name).map_or("", String::as_str)
     }
 
     /// Returns whether a query parameter is `true` or `1`.
-    #[must_use]
     pub(super) fn flag(&self, name: &str) -> bool {
         matches!(self.param(name), "true" | "1")
     }
 
     /// Returns whether the request filters by name, label selector or field selector.
-    #[must_use]
     pub(super) fn has_filter(&self) -> bool {
         !(self.name.is_empty()
             && self.param("labelSelector").is_empty()
@@ -48,7 +45,6 @@ impl KubeRequest {
     }
 
     /// Returns whether an object matches the request.
-    #[must_use]
     pub(super) fn matches_object(&self, object: &Value) -> bool {
         let namespace = object["metadata"]["namespace"].as_str().unwrap_or_default();
         (self.namespace.is_empty() || namespace == self.namespace)
@@ -59,7 +55,6 @@ impl KubeRequest {
 
     /// Returns the object in the requested representation: whole, metadata only, or a one-row
     /// table.
-    #[must_use]
     pub(super) fn represent(&self, object: &Value) -> Value {
         if self.accept.contains("as=Table") {
             table::single_row(

@@ -68,7 +68,6 @@ impl Role {
     }
 
     /// Returns the role's user name.
-    #[must_use]
     pub(crate) const fn user(self) -> &'static str {
         match self {
             Self::Admin => "lab-admin",
@@ -80,7 +79,6 @@ impl Role {
     }
 
     /// Returns whether the role may use `verb` on a resource in a namespace.
-    #[must_use]
     pub(crate) fn may(self, verb: &str, plural: &str, namespace: &str) -> bool {
         let reads = matches!(verb, "get" | "list" | "watch");
         match self {

@@ -3,7 +3,6 @@
 use serde_json::Value;
 
 /// Returns whether an object's labels match a selector such as `app=web,tier in (a,b),!old`.
-#[must_use]
 pub(crate) fn labels(selector: &str, object: &Value) -> bool {
     split(selector)
         .iter()
@@ -63,7 +62,6 @@ fn listed(list: &str, value: &str) -> bool {
 
 /// Returns whether an object's fields match a selector such as
 /// `spec.nodeName=a,status.phase!=Failed`.
-#[must_use]
 pub(crate) fn fields(selector: &str, object: &Value) -> bool {
     selector
         .split(',')

@@ -40,7 +40,6 @@ pub(super) struct Login {
 
 impl Account {
     /// Returns the full ID of the account's token, including the user.
-    #[must_use]
     pub const fn token_id(self) -> &'static str {
         match self {
             Self::Console => "sre-bot@pve!sre-token",

@@ -9,7 +9,7 @@ use jiff::Timestamp;
 use crate::lab::{argocd::git::with_git, world::World};
 use catalog::Fault;
 
-pub use catalog::FAULTS;
+pub(crate) use catalog::FAULTS;
 pub(crate) use catalog::{Crash, crash_of};
 pub(crate) use cures::Cures;
 

@@ -1,7 +1,6 @@
 //! Names, UIDs and hashes that look like real ones and are the same in every run.
 
 /// Returns a UID that depends only on `number`, so that runs are repeatable.
-#[must_use]
 pub(crate) fn uid(number: u64) -> String {
     let mixed = number.wrapping_mul(0x9E37_79B9_7F4A_7C15);
     format!(
@@ -15,7 +14,6 @@ pub(crate) fn uid(number: u64) -> String {
 }
 
 /// Returns a deterministic hash of a string.
-#[must_use]
 pub(crate) fn digest(text: &str) -> u64 {
     text.bytes().fold(1_469_598_103_934_665_603, |hash, byte| {
         (hash ^ u64::from(byte)).wrapping_mul(1_099_511_628_211)
@@ -26,7 +24,6 @@ pub(crate) fn digest(text: &str) -> u64 {
 const SAFE: &[u8; 27] = b"bcdfghjklmnpqrstvwxz2456789";
 
 /// Returns a five-character suffix like those that Kubernetes appends to generated names.
-#[must_use]
 pub(crate) fn name_suffix(number: u64) -> String {
     let mut rest = number.wrapping_mul(0x9E37_79B9_7F4A_7C15) >> 16;
     (0..5)
@@ -40,7 +37,6 @@ pub(crate) fn name_suffix(number: u64) -> String {
 
 /// Returns a template's hash as Kubernetes puts it in names: decimal digits mapped to safe
 /// characters.
-#[must_use]
 pub(crate) fn template_hash(template: &str) -> String {
     let short = digest(template) & u64::from(u32::MAX);
     short

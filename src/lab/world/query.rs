@@ -9,7 +9,6 @@ use crate::lab::kube::kinds::{ServedKind, of_kind};
 
 impl World {
     /// Returns all objects of a kind, sorted by key.
-    #[must_use]
     pub(crate) fn list(&self, kind: &ServedKind) -> Vec<Value> {
         self.scan(kind, |all| {
             all.map(|stored| stored.value().into_owned()).collect()
@@ -52,13 +51,11 @@ impl World {
     }
 
     /// Returns the objects of the named kind that match a predicate.
-    #[must_use]
     pub(crate) fn matching(&self, kind: &str, predicate: impl Fn(&Value) -> bool) -> Vec<Value> {
         self.matching_in(kind, "", predicate)
     }
 
     /// Like `matching`, but without copying. For what the simulation reads at every step.
-    #[must_use]
     pub(crate) fn shared(&self, kind: &str, predicate: impl Fn(&Value) -> bool) -> Vec<Arc<Value>> {
         self.select(kind, "", &predicate)
     }
@@ -80,13 +77,11 @@ impl World {
     }
 
     /// Returns all objects of the named kind.
-    #[must_use]
     pub(crate) fn all(&self, kind: &str) -> Vec<Value> {
         of_kind(kind).map_or_else(Vec::new, |kind| self.list(kind))
     }
 
     /// Returns the pods on a node.
-    #[must_use]
     pub(crate) fn on_node(&self, node: &str) -> Vec<Value> {
         self.with(|state| {
             let pods = state.objects.get(&("", "pods"));
@@ -97,7 +92,6 @@ impl World {
     }
 
     /// Returns the keys of all objects of a kind.
-    #[must_use]
     pub(crate) fn keys(&self, kind: &ServedKind) -> Vec<ObjectKey> {
         self.with(|state| {
             let table = state.objects.get(&(kind.group, kind.plural));
@@ -106,7 +100,6 @@ impl World {
     }
 
     /// Returns one object.
-    #[must_use]
     pub(crate) fn get(&self, kind: &ServedKind, namespace: &str, name: &str) -> Option<Value> {
         self.with(|state| {
             state
@@ -118,7 +111,6 @@ impl World {
     }
 
     /// Returns one object of the named kind.
-    #[must_use]
     pub(crate) fn find(&self, kind: &str, namespace: &str, name: &str) -> Option<Value> {
         self.get(of_kind(kind)?, namespace, name)
     }
@@ -140,7 +132,6 @@ impl World {
     }
 
     /// Returns the objects of the named kind in one namespace that match a predicate.
-    #[must_use]
     pub(crate) fn matching_in(
         &self,
         kind: &str,
@@ -152,7 +143,6 @@ impl World {
     }
 
     /// Returns the changes to a kind since a version, or `None` if that version was compacted.
-    #[must_use]
     pub(crate) fn since(&self, kind: &ServedKind, version: u64) -> Option<Vec<ObjectEvent>> {
         self.with(|state| {
             let expired = state.expired.get(&(kind.group, kind.plural));
@@ -172,14 +162,12 @@ impl World {
     }
 
     /// Returns the oldest version that is still in the history.
-    #[must_use]
     pub(crate) fn oldest(&self) -> u64 {
         self.with(|state| state.compacted)
     }
 
     /// Returns the keys of objects that changed since a version, or `None` if that version was
     /// compacted.
-    #[must_use]
     pub(crate) fn touched_since(&self, version: u64) -> Option<BTreeSet<ObjectKey>> {
         self.with(|state| {
             if version < state.compacted {

@@ -24,7 +24,6 @@ impl StoredObject {
     }
 
     /// Returns the object, parsing it if necessary.
-    #[must_use]
     pub(crate) fn value(&self) -> Cow<'_, Value> {
         match self {
             Self::Parsed(object) => Cow::Borrowed(object.as_ref()),

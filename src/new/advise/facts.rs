@@ -14,7 +14,7 @@ use crate::{
 
 /// An answer derived from the cluster, with its reason.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Known {
+pub(crate) struct Known {
     /// The answer.
     pub answer: &'static str,
     /// The reason for the answer.
@@ -23,7 +23,7 @@ pub struct Known {
 
 /// Whether an object follows the advice.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Verdict {
+pub(crate) struct Verdict {
     /// Whether the object follows the advice.
     pub follows: bool,
     /// Describes the object's current setup, and what to do if that is wrong.
@@ -46,8 +46,7 @@ fn no(because: impl Into<String>) -> Known {
 
 /// Returns the answers that can be derived from the cluster, by question id. Other questions are
 /// omitted.
-#[must_use]
-pub fn known(
+pub(crate) fn known(
     tree: &Tree,
     inventory: &Inventory,
     profile: &Profile,
@@ -234,8 +233,7 @@ pub(crate) fn class_trait(
 }
 
 /// Checks whether an object follows the advice.
-#[must_use]
-pub fn verdict(
+pub(crate) fn verdict(
     tree: &Tree,
     inventory: &Inventory,
     profile: &Profile,
@@ -341,8 +339,7 @@ fn service_verdict(inventory: &Inventory, service: &Service, advice: &Outcome) -
 }
 
 /// Looks up an object, if the tree applies to its kind.
-#[must_use]
-pub fn judged(tree: &Tree, inventory: &Inventory, object: &ObjectRef) -> Option<Object> {
+pub(crate) fn judged(tree: &Tree, inventory: &Inventory, object: &ObjectRef) -> Option<Object> {
     let applies = tree.about.iter().any(|kind| *kind == *object.kind);
     applies.then(|| inventory.object(object)).flatten()
 }

@@ -6,11 +6,10 @@ use crate::yaml;
 
 /// Placeholder values by name. A placeholder with several values repeats its line for each of them,
 /// and one with no value removes its line.
-pub type Place = BTreeMap<&'static str, Vec<String>>;
+pub(crate) type Place = BTreeMap<&'static str, Vec<String>>;
 
 /// Fills in a template.
-#[must_use]
-pub fn fill(template: &str, places: &Place) -> String {
+pub(crate) fn fill(template: &str, places: &Place) -> String {
     let mut out: Vec<String> = Vec::new();
     for line in template.trim().lines() {
         let named =

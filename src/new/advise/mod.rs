@@ -7,20 +7,20 @@ mod placeholders;
 mod tree;
 mod workload;
 
-pub use facts::{Known, Verdict, judged, known, verdict};
+pub(crate) use facts::{Known, Verdict, judged, known, verdict};
 pub(crate) use facts::{class_trait, image_matches};
 pub(crate) use manifest::scalar;
-pub use manifest::{Place, fill};
+pub(crate) use manifest::{Place, fill};
 pub(crate) use placeholders::{CLUSTER_ISSUER, class_with, domain, fast_nodes};
-pub use placeholders::{Target, places};
-pub use tree::{Outcome, Question, Tree, TreeError, TreePosition, walk};
+pub(crate) use placeholders::{Target, places};
+pub(crate) use tree::{Outcome, Question, Tree, TreeError, TreePosition, walk};
 pub(crate) use workload::{EXAMPLE_IMAGE, new_workload};
 
 /// The decision tree for storage.
 pub(crate) const STORAGE: &str = include_str!("../../../assets/decisions/storage.toml");
 
 /// The bundled decision trees, by topic.
-pub const BUNDLED: [(&str, &str); 3] = [
+pub(crate) const BUNDLED: [(&str, &str); 3] = [
     ("storage", STORAGE),
     (
         "scheduling",

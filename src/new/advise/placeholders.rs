@@ -13,7 +13,7 @@ pub(crate) const CLUSTER_ISSUER: &str = "cert-manager.io/cluster-issuer";
 
 /// The object that a manifest is generated for.
 #[derive(Clone, Debug, Default)]
-pub struct Target {
+pub(crate) struct Target {
     /// Namespace.
     pub namespace: String,
     /// Name.
@@ -24,8 +24,7 @@ pub struct Target {
 
 /// Returns the placeholder values, and a note for each one that must be filled in manually. Such a
 /// value is a valid example.
-#[must_use]
-pub fn places(
+pub(crate) fn places(
     tree: &Tree,
     inventory: &Inventory,
     profile: &Profile,

@@ -7,7 +7,7 @@ use serde::Deserialize;
 /// A decision tree.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Tree {
+pub(crate) struct Tree {
     /// A short name for the decision.
     pub title: String,
     /// Kinds of object that the tree applies to.
@@ -26,7 +26,7 @@ pub struct Tree {
 /// A question.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Question {
+pub(crate) struct Question {
     /// Its id, as used with `--answer`.
     pub id: String,
     /// The text of the question.
@@ -40,7 +40,7 @@ pub struct Question {
 /// A result of the tree. Its texts contain placeholders in braces, such as `{class}`.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Outcome {
+pub(crate) struct Outcome {
     /// Its id.
     pub id: String,
     /// One-line title.
@@ -58,7 +58,7 @@ pub struct Outcome {
 
 /// An error in a decision tree.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum TreeError {
+pub(crate) enum TreeError {
     /// The text cannot be parsed as a tree.
     #[error("{0}")]
     Form(String),
@@ -72,7 +72,7 @@ pub enum TreeError {
 
 /// The position in a tree after some answers.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum TreePosition<'a> {
+pub(crate) enum TreePosition<'a> {
     /// The next question to answer.
     Ask(&'a Question),
     /// The given answer is not valid for this question.
@@ -87,7 +87,7 @@ impl Tree {
     /// # Errors
     /// Returns an error if the text is not a valid tree, or a path leads to an unknown id or forms
     /// a cycle.
-    pub fn parse(text: &str) -> Result<Self, TreeError> {
+    pub(crate) fn parse(text: &str) -> Result<Self, TreeError> {
         let tree: Self = toml::from_str(text)
             .map_err(|err| TreeError::Form(err.to_string().trim_end().into()))?;
         tree.check(&tree.first, &mut BTreeSet::new())?;
@@ -114,16 +114,14 @@ impl Tree {
     }
 
     /// Returns the question with this id.
-    #[must_use]
-    pub fn question(&self, id: &str) -> Option<&Question> {
+    pub(crate) fn question(&self, id: &str) -> Option<&Question> {
         self.question.iter().find(|question| question.id == id)
     }
 }
 
 /// Follows the answers, keyed by question id, as far as they go. Also returns the questions that
 /// were answered.
-#[must_use]
-pub fn walk<'a>(
+pub(crate) fn walk<'a>(
     tree: &'a Tree,
     answers: &'a BTreeMap<String, String>,
 ) -> (Vec<(&'a Question, &'a str)>, Option<TreePosition<'a>>) {

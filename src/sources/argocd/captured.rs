@@ -37,7 +37,7 @@ impl Captured {
 ///
 /// # Errors
 /// When the login fails.
-pub async fn capture(
+pub(crate) async fn capture(
     settings: &ArgoSettings,
     apps: &[&App],
 ) -> Result<Vec<Result<Captured, String>>, String> {

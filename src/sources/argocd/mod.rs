@@ -31,10 +31,10 @@ use client::Client;
 use feed::read;
 
 pub(crate) use captured::manifest;
-pub use captured::{Captured, capture};
+pub(crate) use captured::{Captured, capture};
 pub(crate) use cli_config::cli_token;
 pub(crate) use client::ArgoError;
-pub use details::details;
+pub(crate) use details::details;
 pub use settings::{ArgoSettings, Credentials, Session};
 
 /// Interval between health checks.
@@ -60,7 +60,6 @@ const CONCURRENT_READS: usize = 8;
 const LIST_FIELDS: &str = "items.metadata.name,items.metadata.namespace,items.spec.project,items.status.sync.status,items.status.health,items.status.operationState.phase,items.status.operationState.startedAt";
 
 /// Converts the JSON of the Argo CD API or of a Kubernetes object to an application.
-#[must_use]
 pub fn application(object: &Value, via: AppVia) -> App {
     Translator::default().app(Json(object), via, "")
 }

@@ -54,7 +54,6 @@ pub struct CaptureExtras {
 
 impl CaptureExtras {
     /// Collects the identity, Proxmox VE state, probes and alerts of an inventory.
-    #[must_use]
     pub fn of(inventory: &Inventory, at: Time) -> Self {
         Self {
             redbutton_capture: FORMAT_VERSION,

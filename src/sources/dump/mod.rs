@@ -41,8 +41,9 @@ use crate::{
 
 pub(crate) use capture_details::CaptureDetails;
 pub use capture_extras::CaptureExtras;
+pub use files::DumpError;
 use files::FileSink;
-pub use files::{DumpError, Skipped};
+pub(crate) use files::Skipped;
 pub(crate) use files::{DumpProgress, Spool, is_stdin, shown};
 pub use manifests::manifests;
 pub(crate) use manifests::texts;

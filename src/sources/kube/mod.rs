@@ -18,9 +18,8 @@ mod watch;
 mod wire;
 
 pub(crate) use client::kubeconfig::server_of;
-pub use client::kubeconfig::{
-    ConnectError, KubeSettings, KubeconfigRef, context_name, contexts, pointer,
-};
+pub use client::kubeconfig::{ConnectError, KubeSettings};
+pub(crate) use client::kubeconfig::{KubeconfigRef, context_name, contexts, pointer};
 pub use client::logins::Logins;
 pub(crate) use client::{
     exec_plugin::TerminalRequest,
@@ -40,7 +39,7 @@ pub(crate) use metrics::kubelet_summary::summary_update;
 pub(crate) use metrics::{MetricsListError, usage_updates};
 pub(crate) use other_kinds::FetchError;
 pub(crate) use reader::ReaderError;
-pub use reader::{KubeReader, LogQuery};
+pub(crate) use reader::{KubeReader, LogQuery};
 pub use source::{KubeSource, Preview, follow_with};
 pub(crate) use translate::Translator;
 

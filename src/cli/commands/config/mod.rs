@@ -40,7 +40,6 @@ pub(crate) enum ConfigCommand {
 }
 
 /// Runs the command.
-#[must_use]
 pub(crate) fn run(command: &ConfigCommand, globals: &Globals) -> Exit {
     let path = globals
         .config

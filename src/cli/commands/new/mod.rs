@@ -4,21 +4,21 @@ use std::{fmt::Write, path::Path};
 
 use crate::{
     cli::output,
-    context::{Ctx, DEMO_CHECKOUT_ONLY, backends::kube_settings},
-    domain::{Kind, repo_path},
+    context::{Ctx, backends::kube_settings},
+    domain::Kind,
     file_error::FileError,
     gate::{
         ReadOnly,
         new_files::{self, CreateError},
     },
-    gitops::{self, Addition, HelmError, Reach, Survey},
+    gitops::Reach,
     insight::{Level, capacity},
     inventory::Inventory,
     mask::Masked,
     new::{
         self, Generated, NewError,
         options::NewCommand,
-        scaffold::{self, Destination, Scaffold, ScaffoldError, Site},
+        scaffold::{Scaffold, ScaffoldError},
     },
     output::{
         exit::Exit,

@@ -13,13 +13,11 @@ pub(crate) struct Flag<'w> {
 
 impl<'w> Flag<'w> {
     /// The text before `=`.
-    #[must_use]
     pub(crate) fn name(&self) -> &'w str {
         self.text.split('=').next().unwrap_or(self.text)
     }
 
     /// Returns the flag's value, from after `=` or from the next word.
-    #[must_use]
     pub(crate) fn value(&self) -> Option<&'w str> {
         match self.text.split_once('=') {
             Some((_, value)) => Some(value),
@@ -29,7 +27,6 @@ impl<'w> Flag<'w> {
     }
 
     /// Returns the letters of a short flag or of a bundle such as `-fdx`.
-    #[must_use]
     pub(crate) fn letters(&self) -> Option<&'w str> {
         self.text
             .strip_prefix('-')
@@ -38,7 +35,6 @@ impl<'w> Flag<'w> {
 
     /// Whether this may be the wanted flag (`--force`, `-o delete`). Used for dangerous flags, so a
     /// letter counts anywhere in a bundle.
-    #[must_use]
     pub(crate) fn may_be(&self, wanted: &str, bundles: bool) -> bool {
         let (name, value) = split_entry(wanted);
         match value {
@@ -62,7 +58,6 @@ impl<'w> Flag<'w> {
 
     /// Whether this is certainly the wanted flag. Used for read-only flags, so a letter does not
     /// count if it may be the value of an earlier one.
-    #[must_use]
     pub(crate) fn is_certainly(
         &self,
         wanted: &str,
@@ -90,14 +85,12 @@ impl<'w> Flag<'w> {
     }
 
     /// Whether its value, or the next word, turns it off.
-    #[must_use]
     pub(crate) fn is_off(&self) -> bool {
         let value = self.joined_value().or(self.next);
         value.is_some_and(is_off)
     }
 
     /// Whether it has no value, a true value, or a dry-run mode.
-    #[must_use]
     pub(crate) fn is_on(&self) -> bool {
         const ON: [&str; 6] = ["true", "1", "yes", "on", "client", "server"];
         let joined = self.joined_value().or_else(|| self.value());

@@ -219,7 +219,6 @@ static BY_NAME: LazyLock<BTreeMap<&str, &Tool>> = LazyLock::new(|| {
 });
 
 /// Looks up a tool by name.
-#[must_use]
 pub(super) fn find_tool(name: &str) -> Option<&'static Tool> {
     BY_NAME.get(name).copied()
 }

@@ -72,7 +72,6 @@ fn starts_with_any(words: &[&str], verbs: &[String]) -> bool {
 
 impl Tool {
     /// Returns the longest known verb at the start of `words`, and its tier.
-    #[must_use]
     pub(crate) fn verb(&self, words: &[&str]) -> Option<(String, Tier)> {
         let lists = [
             (&self.destroy, Tier::Destroy),
@@ -90,7 +89,6 @@ impl Tool {
     }
 
     /// Whether this call needs a confirmation even if the whole tool is approved.
-    #[must_use]
     pub(crate) fn always_confirms(&self, words: &[&str]) -> bool {
         starts_with_any(words, &self.firm)
     }
@@ -101,14 +99,12 @@ impl Tool {
     }
 
     /// Whether a flag takes the next word as its value for this verb.
-    #[must_use]
     pub(crate) fn takes_value(&self, name: &str, verb: &str, flag: &str) -> bool {
         let mut bound = applicable_flags(&self.values, name, verb);
         bound.any(|wanted| wanted == flag)
     }
 
     /// Whether a flag cancels a dry-run or read-only flag: `--dry-run=false`, `--no-dry-run`.
-    #[must_use]
     pub(crate) fn cancels_dry_run(&self, flag: &Flag) -> bool {
         let read_only_flags = self.observe_flags.iter().chain(&self.dry_flags);
         let mut names = read_only_flags.filter_map(|entry| entry.rsplit(':').next());
@@ -120,7 +116,6 @@ impl Tool {
     }
 
     /// Whether a flag makes the call a dry run, whatever its other flags.
-    #[must_use]
     pub(crate) fn is_dry(&self, name: &str, verb: &str, flag: &Flag) -> bool {
         let takes_value = |short: &str| self.takes_value(name, verb, short);
         let mut bound = applicable_flags(&self.dry_flags, name, verb);
@@ -142,7 +137,6 @@ impl Tool {
     }
 
     /// Whether every verb of the tool has a dry run.
-    #[must_use]
     pub(crate) fn always_has_dry_run(&self, name: &str) -> bool {
         let mut bound = self
             .dry_flags
@@ -152,7 +146,6 @@ impl Tool {
     }
 
     /// The tier that a flag implies for this tool name and verb.
-    #[must_use]
     pub(crate) fn flag(&self, name: &str, verb: &str, flag: &Flag) -> Option<Tier> {
         let is_listed_in = |list: &[String]| {
             applicable_flags(list, name, verb).any(|wanted| {

@@ -37,7 +37,6 @@ use variables::Values;
 const MAX_DEPTH: usize = 8;
 
 /// Classifies a shell line.
-#[must_use]
 pub fn judge_line(text: &str, registry: &Registry) -> Classification {
     let line = lex(text);
     let mut classifier = Classifier::new(registry);
@@ -49,7 +48,6 @@ pub fn judge_line(text: &str, registry: &Registry) -> Classification {
 }
 
 /// Classifies one command, given as its arguments.
-#[must_use]
 pub fn judge_words(words: &[String], registry: &Registry) -> Classification {
     let quoted = |word: &String| Word {
         quoted: true,

@@ -24,7 +24,6 @@ pub struct Word {
 
 impl Word {
     /// A literal word.
-    #[must_use]
     pub fn plain(text: &str) -> Self {
         Self {
             text: text.into(),
@@ -84,7 +83,6 @@ pub struct Line {
 }
 
 /// Parses a shell line. Never fails: a syntax error clears [`Line::whole`].
-#[must_use]
 pub fn lex(text: &str) -> Line {
     let mut lexer = Lexer::new(text);
     lexer.run();

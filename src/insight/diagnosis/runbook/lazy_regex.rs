@@ -68,7 +68,6 @@ impl SmallRegex {
 
 impl LazyRegex {
     /// Wraps a regex that was already validated.
-    #[must_use]
     pub const fn new(text: String) -> Self {
         Self {
             text,
@@ -86,7 +85,6 @@ impl LazyRegex {
     }
 
     /// Returns the source text of the regex.
-    #[must_use]
     pub fn text(&self) -> &str {
         &self.text
     }

@@ -113,7 +113,6 @@ pub struct Hit<'r> {
 
 impl Runbooks {
     /// Builds the set. A later runbook replaces an earlier one with the same id.
-    #[must_use]
     pub fn new(runbooks: Vec<Runbook>) -> Self {
         let mut out = Self::default();
         out.all.reserve_exact(runbooks.len());
@@ -162,13 +161,11 @@ impl Runbooks {
     }
 
     /// Returns the runbook with this id.
-    #[must_use]
     pub fn get(&self, id: &str) -> Option<&Runbook> {
         self.by_id.get(id).map(|index| &self.all[*index])
     }
 
     /// Returns the patterns that match a signal's topic, text and exit code.
-    #[must_use]
     pub fn hits(&self, topic: &str, text: &str, exit: Option<i32>) -> Vec<Hit<'_>> {
         self.proposals(topic, text, exit)
             .map(|(hit, _)| hit)
@@ -209,7 +206,6 @@ impl Runbooks {
     }
 
     /// Like [`Self::hits`], for one log line.
-    #[must_use]
     pub fn log_hits(&self, topic: &str, line: &str, exit: Option<i32>) -> Vec<Hit<'_>> {
         self.prefilter
             .passing(line)

@@ -3,12 +3,11 @@
 use std::collections::BTreeMap;
 
 /// Placeholder values by name, collected from pattern captures and related objects.
-pub type Facts = BTreeMap<String, String>;
+pub(crate) type Facts = BTreeMap<String, String>;
 
 /// Fills in the placeholders of a line: `{name}`, or `{name|fallback}` with text to use if the fact
 /// is unknown. An unknown fact without a fallback becomes `<name>`.
-#[must_use]
-pub fn fill(template: &str, facts: &Facts) -> String {
+pub(crate) fn fill(template: &str, facts: &Facts) -> String {
     let (line, _) = substitute(template, facts, |_, _, value| value.into(), |_, _| true);
     line
 }
@@ -74,8 +73,7 @@ pub(super) fn substitute(
 
 /// Fills in a title. For a part in brackets, such as `[PVC {claim}|a PVC of {name}]`, uses the
 /// first alternative whose facts are all known. If there is none, the part is omitted.
-#[must_use]
-pub fn fill_title(template: &str, facts: &Facts) -> String {
+pub(crate) fn fill_title(template: &str, facts: &Facts) -> String {
     let is_complete = |wording: &&str| {
         let mut names = wording.split('{').skip(1);
         names.all(|name| {

@@ -30,7 +30,6 @@ impl Topics {
     }
 
     /// Whether a topic matches.
-    #[must_use]
     pub fn has(&self, topic: &str) -> bool {
         match self {
             Self::Names(names) => names.split('|').any(|name| {

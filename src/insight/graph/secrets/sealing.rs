@@ -19,7 +19,6 @@ pub(crate) const DEFAULT_KEY_PREFIX: &str = "sealed-secrets-key";
 pub(crate) const FIRST_KEY_SECONDS: i64 = 60;
 
 /// Whether a Deployment runs the controller.
-#[must_use]
 pub fn is_sealing_controller(deployment: &Workload) -> bool {
     SealingController::of(deployment).is_some()
 }

@@ -30,7 +30,7 @@ pub(crate) use history::describe_copy;
 pub(crate) use records::THROUGH_VM_POD;
 pub(crate) use secret::SecretFacts;
 pub(crate) use survival::outlives_volume;
-pub use velero::{all, began, ended, expired, phase};
+pub(crate) use velero::{all, began, ended, expired, phase};
 pub(crate) use vm_snapshots::{VM_SNAPSHOT, VM_SNAPSHOT_CONTENT, vm_snapshot_owner};
 pub(crate) use ways::{NoWay, Outlive, file_backup, snapshot_class};
 
@@ -56,7 +56,6 @@ pub(crate) fn describe_status(
 }
 
 /// Whether a Backup includes a namespace.
-#[must_use]
-pub fn names_namespace(backup: &Custom, namespace: &str) -> bool {
+pub(crate) fn names_namespace(backup: &Custom, namespace: &str) -> bool {
     Filters::of(backup).includes_namespace(namespace)
 }

@@ -6,32 +6,28 @@ use crate::{
 };
 
 /// All Velero Backups.
-pub fn all(inventory: &Inventory) -> impl Iterator<Item = &Custom> {
+pub(crate) fn all(inventory: &Inventory) -> impl Iterator<Item = &Custom> {
     objects(inventory, Kind::Backup.as_str())
         .filter(|backup| backup.api_version.starts_with("velero.io/"))
 }
 
 /// A Backup's `status.phase`.
-#[must_use]
-pub fn phase(backup: &Custom) -> &str {
+pub(crate) fn phase(backup: &Custom) -> &str {
     backup.text("status.phase").unwrap_or_default()
 }
 
 /// Returns the time at which a Backup started.
-#[must_use]
-pub fn began(backup: &Custom) -> Option<Time> {
+pub(crate) fn began(backup: &Custom) -> Option<Time> {
     time(backup, "status.startTimestamp").or(backup.meta.created.time())
 }
 
 /// Returns the time at which a Backup completed.
-#[must_use]
-pub fn ended(backup: &Custom) -> Option<Time> {
+pub(crate) fn ended(backup: &Custom) -> Option<Time> {
     time(backup, "status.completionTimestamp")
 }
 
 /// Whether Velero may already have deleted a Backup's data.
-#[must_use]
-pub fn expired(backup: &Custom, now: Time) -> bool {
+pub(crate) fn expired(backup: &Custom, now: Time) -> bool {
     time(backup, "status.expiration").is_some_and(|at| at < now)
 }
 

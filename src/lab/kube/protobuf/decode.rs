@@ -14,7 +14,6 @@ enum WireValue<'a> {
 }
 
 /// Decodes an object of the given kind. Returns `None` if `raw` is not such an object.
-#[must_use]
 pub(super) fn object(kind: &ServedKind, raw: &[u8]) -> Option<Value> {
     message(message_of(kind)?, raw)
 }

@@ -112,7 +112,6 @@ fn field(text: &'static str, names: &HashMap<&'static str, usize>) -> Option<Fie
 
 /// Returns the name of a kind's message in the table, or `None` for kinds without one, such as
 /// custom resources.
-#[must_use]
 pub(crate) fn message_name(kind: &ServedKind) -> Option<String> {
     let prefix = match kind.group {
         "" => "",
@@ -133,13 +132,11 @@ pub(super) fn message_of(kind: &ServedKind) -> Option<usize> {
 }
 
 /// Whether a kind is served in protobuf.
-#[must_use]
 pub(super) fn has_protobuf(kind: &ServedKind) -> bool {
     message_of(kind).is_some()
 }
 
 /// Encodes an object of the given kind, its metadata, or a `Status` sent in its place.
-#[must_use]
 pub(crate) fn object(kind: &ServedKind, object: &Value) -> Vec<u8> {
     let message = match object["kind"].as_str() {
         Some("Status") => SCHEMA.names.get("meta.Status").copied(),
@@ -154,7 +151,6 @@ pub(crate) fn object(kind: &ServedKind, object: &Value) -> Vec<u8> {
 }
 
 /// Encodes a `Status`.
-#[must_use]
 pub(crate) fn status(failure: &Value) -> Vec<u8> {
     let mut raw = Vec::new();
     if let Some(message) = SCHEMA.names.get("meta.Status") {
@@ -189,7 +185,6 @@ pub(crate) fn list<'v>(
 }
 
 /// Encodes a watch frame: a length prefix followed by the event, which has no envelope.
-#[must_use]
 pub(crate) fn frame(event_type: &str, object: &[u8]) -> Vec<u8> {
     let mut inner = Vec::with_capacity(object.len() + 8);
     write_bytes(1, object, &mut inner);

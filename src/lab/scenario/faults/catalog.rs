@@ -2,7 +2,7 @@
 
 /// The failure mode of a container.
 #[derive(Debug)]
-pub enum Crash {
+pub(crate) enum Crash {
     /// The container starts and exits.
     Exit {
         /// Exit code.
@@ -25,7 +25,7 @@ pub enum Crash {
 
 /// A fault of the scenario.
 #[derive(Debug)]
-pub struct Fault {
+pub(crate) struct Fault {
     /// Name.
     pub name: &'static str,
     /// The kind of the affected object.
@@ -59,7 +59,7 @@ const fn exit(code: i64, reason: &'static str, log: &'static str) -> Option<Cras
 }
 
 /// All faults.
-pub const FAULTS: &[Fault] = &[
+pub(crate) const FAULTS: &[Fault] = &[
     fault("csi-unreachable", "StorageClass", "", "truenas-nfs", None),
     fault(
         "csi-api-mismatch",
@@ -171,7 +171,6 @@ pub const FAULTS: &[Fault] = &[
 ];
 
 /// Returns the container failure mode that a fault causes.
-#[must_use]
 pub(crate) fn crash_of(name: &str) -> Option<&'static Crash> {
     FAULTS
         .iter()

@@ -85,7 +85,7 @@ fn describe_missing_context(context: &str) -> String {
 
 /// A minimal kubeconfig that makes other programs use the same context.
 #[derive(Clone, Debug)]
-pub struct KubeconfigRef {
+pub(crate) struct KubeconfigRef {
     /// Context name.
     pub context: String,
     /// A kubeconfig that contains only this context.
@@ -134,7 +134,7 @@ pub(crate) struct Login {
 ///
 /// # Errors
 /// Fails if no kubeconfig can be read.
-pub fn contexts(settings: &KubeSettings) -> Result<Vec<String>, ConnectError> {
+pub(crate) fn contexts(settings: &KubeSettings) -> Result<Vec<String>, ConnectError> {
     let (kubeconfig, _) = read_kubeconfig(settings)?;
     let current = kubeconfig.current_context.clone().unwrap_or_default();
     let mut names: Vec<String> = kubeconfig
@@ -152,7 +152,7 @@ pub fn contexts(settings: &KubeSettings) -> Result<Vec<String>, ConnectError> {
 ///
 /// # Errors
 /// Fails if the kubeconfig cannot be read or has no such context.
-pub fn pointer(settings: &KubeSettings) -> Result<Option<KubeconfigRef>, ConnectError> {
+pub(crate) fn pointer(settings: &KubeSettings) -> Result<Option<KubeconfigRef>, ConnectError> {
     let (kubeconfig, file) = match read_kubeconfig(settings) {
         Err(ConnectError::NoKubeconfig) => return Ok(None),
         read => read?,
@@ -183,7 +183,7 @@ pub fn pointer(settings: &KubeSettings) -> Result<Option<KubeconfigRef>, Connect
 ///
 /// # Errors
 /// Fails if the context does not exist or is invalid.
-pub fn context_name(settings: &KubeSettings) -> Result<String, ConnectError> {
+pub(crate) fn context_name(settings: &KubeSettings) -> Result<String, ConnectError> {
     context(settings).map(|context| context.name)
 }
 

@@ -44,8 +44,7 @@ pub(crate) fn clauses(message: &str) -> (u32, Vec<Clause>) {
 
 /// Returns the reason that a pod cannot be scheduled: the scheduler's message without its
 /// boilerplate.
-#[must_use]
-pub fn unplaced(message: &str) -> String {
+pub(crate) fn unplaced(message: &str) -> String {
     let (_, parts) = clauses(message);
     let reasons = parts.into_iter().map(|part| match part.nodes {
         0 => part.reason,
