@@ -117,7 +117,8 @@ pub mod sources {
 
     pub mod argocd {
         pub use crate::sources::argocd::{
-            ArgoSettings, Credentials, Session, application, follow, follow_apart, session_token,
+            ArgoSettings, Credentials, Session, application, details, follow, follow_apart,
+            session_token,
         };
     }
 
@@ -136,7 +137,9 @@ pub mod sources {
     }
 
     pub mod proxmox {
-        pub use crate::sources::proxmox::{Credentials, HostReads, ProxmoxSettings};
+        pub use crate::sources::proxmox::{
+            Credentials, HostReads, ProxmoxSettings, follow, task_log,
+        };
     }
 }
 

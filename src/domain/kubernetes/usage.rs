@@ -51,15 +51,6 @@ impl Amounts {
 }
 
 impl PodUsage {
-    /// Creates a sample from CPU in cores and the working set in bytes.
-    pub fn new(pod: Key, cpu: Quantity, memory: Quantity) -> Self {
-        Self {
-            pod,
-            total: Amounts::new(cpu, memory),
-            ..Self::default()
-        }
-    }
-
     /// Creates a sample from the name, CPU and memory of each container. Returns `None` if there is
     /// no container.
     pub(crate) fn of_containers(

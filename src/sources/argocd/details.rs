@@ -30,7 +30,7 @@ const MAX_DIFFERENCES: usize = 40;
 ///
 /// # Errors
 /// Returns the server's error message when nothing can be read.
-pub(crate) async fn details(
+pub async fn details(
     settings: &ArgoSettings,
     key: &Key,
     project: &str,

@@ -34,7 +34,7 @@ pub(crate) use captured::manifest;
 pub(crate) use captured::{Captured, capture};
 pub(crate) use cli_config::cli_token;
 pub(crate) use client::ArgoError;
-pub(crate) use details::details;
+pub use details::details;
 pub use settings::{ArgoSettings, Credentials, Session};
 
 /// Interval between health checks.

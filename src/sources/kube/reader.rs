@@ -75,7 +75,7 @@ impl ReaderError {
 
 /// Selects a container log and the part of it to read.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct LogQuery {
+pub(crate) struct LogQuery {
     /// Namespace.
     pub namespace: String,
     /// Pod.
@@ -144,20 +144,6 @@ impl KubeReader {
         Ok(stream
             .map(|part| part.map_err(|err| error_chain(&err)))
             .boxed())
-    }
-
-    /// Reads a whole log.
-    ///
-    /// # Errors
-    /// Returns the server's error message.
-    pub async fn log(&self, query: &LogQuery) -> Result<String, String> {
-        let response = self
-            .open_log(query, None)
-            .await
-            .map_err(|err| err.to_string())?;
-        let body = self.getter.read_body(response).await;
-        let body = body.map_err(|err| err.to_string())?;
-        Ok(String::from_utf8_lossy(&body).into_owned())
     }
 
     /// Opens a log. Rejects JSON and HTML responses, which a proxy may send in place of the server.

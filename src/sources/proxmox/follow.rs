@@ -41,7 +41,7 @@ const MAX_HOLD: Duration = Duration::from_secs(2);
 ///
 /// A signal on `changed` means that a guest was modified. It starts a new poll immediately and
 /// cancels a running one, whose data about that guest would be out of date.
-pub(crate) async fn follow(
+pub async fn follow(
     settings: ProxmoxSettings,
     timeout: RequestTimeout,
     host_reads: HostReads,

@@ -29,10 +29,10 @@ pub(crate) use client::PveError;
 pub use credentials::Credentials;
 pub(crate) use credentials::{Login, TicketError};
 pub(crate) use fields::{archive_path, describe_state, run_state, truthy};
-pub(crate) use follow::follow;
+pub use follow::follow;
 pub(crate) use response::{MAX_REPEATS, PveResponseError, data, is_dropped};
 pub use settings::{HostReads, ProxmoxSettings};
-pub(crate) use task_log::task_log;
+pub use task_log::task_log;
 
 /// Returns the current state of the guest at an API path: `running`, `stopped, locked (backup)`, …
 pub(crate) async fn guest_state(

@@ -21,7 +21,7 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 ///
 /// # Errors
 /// Returns the server's error message if the log cannot be read to the end.
-pub(crate) async fn task_log<F>(
+pub async fn task_log<F>(
     settings: &ProxmoxSettings,
     timeout: RequestTimeout,
     upid: &str,

@@ -435,7 +435,6 @@ impl Reader<'_> {
                 risks: Vec::new(),
             },
             applies: entry.applies.into_iter().map(Into::into).collect(),
-            confidence,
             object: entry.object,
             symptom: entry.symptom,
             elsewhere: entry.elsewhere,

@@ -37,8 +37,6 @@ pub struct Runbook {
     pub why: Statement,
     /// Kinds that it applies to; empty means all.
     pub applies: Vec<Text>,
-    /// Confidence of a match, from 0 to 1.
-    pub confidence: f64,
     /// The object to fix, as `Kind/namespace/name` with placeholders. If empty, the object on which
     /// the signal was found.
     pub object: String,

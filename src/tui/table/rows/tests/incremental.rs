@@ -89,7 +89,8 @@ fn pod(nth: usize, seed: usize) -> ObjectChange {
 
 fn usage(nth: usize, seed: usize) -> PodUsage {
     let cpu: Quantity = format!("{}m", nth * seed % 31).parse().unwrap();
-    PodUsage::new(key(nth), cpu, Quantity::default())
+    let container = ("app".into(), cpu, Quantity::default());
+    PodUsage::of_containers(key(nth), [container].into_iter()).unwrap()
 }
 
 /// Refills the list, and compares it with a new one.
