@@ -102,19 +102,14 @@ pub struct OperationPlan {
     pub evicted: Vec<Vec<Target>>,
     /// The part that concerns Argo CD Applications.
     pub apps: AppPart,
-    pub(in crate::gate) details: TargetDetails,
+    /// The API resources of the targets, where their kinds do not tell enough.
+    resources: Vec<ApiResource>,
+    /// For each target that has one, the Application that manages it with self-heal.
+    pub(in crate::gate) self_heal_apps: BTreeMap<ObjectRef, ObjectRef>,
+    /// The terms of the request for each guest.
+    pub(in crate::gate) guests: Vec<GuestTerms>,
     /// The steps of the chosen way.
     pub(in crate::gate) steps: Vec<Step>,
-}
-
-/// What the requests need to know about the targets, beyond their names and versions.
-#[derive(Clone, Debug, Default)]
-pub(in crate::gate) struct TargetDetails {
-    /// The API resources of their kinds, where a kind does not tell enough.
-    resources: Vec<ApiResource>,
-    /// For each that has one, the Application that manages it with self-heal.
-    pub self_heal_apps: BTreeMap<ObjectRef, ObjectRef>,
-    pub guests: Vec<GuestTerms>,
 }
 
 /// What a plan needs in order to be made again, and to be compared with the result.
@@ -211,7 +206,9 @@ impl OperationPlan {
             typing: Typing::Effect,
             evicted: Vec::new(),
             apps: AppPart::default(),
-            details: TargetDetails::default(),
+            resources: Vec::new(),
+            self_heal_apps: BTreeMap::new(),
+            guests: Vec::new(),
             steps: Vec::new(),
         }
     }
@@ -362,7 +359,7 @@ impl OperationPlan {
     /// The lines about Git whose files can be looked up. The last one is about its guests, if it has
     /// any: it is not part of the impact until Ansible is found to have them.
     pub(crate) fn git_ways(&self) -> Vec<GitWay> {
-        let fields = self.details.guests.iter().map(|terms| GitField {
+        let fields = self.guests.iter().map(|terms| GitField {
             object: terms.guest.clone(),
             path: Default::default(),
             sources: String::new(),
@@ -426,12 +423,12 @@ impl OperationPlan {
             kind.api_version()
         );
         self.add_detail(text);
-        self.details.resources.push(resource);
+        self.resources.push(resource);
     }
 
     /// The API resource of a target, if the plan names one.
     pub(in crate::gate) fn resource_of(&self, target: &Target) -> Option<&ApiResource> {
-        let mut resources = self.details.resources.iter();
+        let mut resources = self.resources.iter();
         resources.find(|resource| resource.kind.name == target.object.kind)
     }
 
@@ -515,6 +512,6 @@ impl OperationPlan {
         if !drifts || self.operation.deletes_target() {
             return None;
         }
-        self.details.self_heal_apps.values().next()
+        self.self_heal_apps.values().next()
     }
 }

@@ -41,7 +41,7 @@ impl PlannedObject {
             evicted: plan.evicted.get(index).cloned().unwrap_or_default(),
             argocd_instance: plan.apps.instance.clone(),
             runs_as_typed: plan.runs_as_typed,
-            self_heal_app: plan.details.self_heal_apps.get(&target.object).cloned(),
+            self_heal_app: plan.self_heal_apps.get(&target.object).cloned(),
         }
     }
 

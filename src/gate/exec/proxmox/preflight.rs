@@ -24,7 +24,7 @@ impl PveWriter {
         plan: &mut OperationPlan,
     ) -> Result<(), DryRun> {
         self.fit_retention(plan).await?;
-        if plan.details.guests.is_empty() {
+        if plan.guests.is_empty() {
             return Ok(());
         }
         let targets = plan.targets.clone();

@@ -99,7 +99,7 @@ pub(crate) fn plan(
         plan.commands.push(applied.command(&change));
         plan.targets.push(target);
         add_impact(&mut plan, inventory, &change, now);
-        plan.details.guests.push(terms);
+        plan.guests.push(terms);
         impacts.push(ObjectImpact {
             name: guest.title(),
             facts: std::mem::take(&mut plan.impact),

@@ -177,7 +177,7 @@ impl RollbackFacts {
 
 impl OperationPlan {
     fn rollbacks(&self) -> impl Iterator<Item = &RollbackFacts> {
-        self.details.guests.iter().flat_map(|terms| &terms.rollback)
+        self.guests.iter().flat_map(|terms| &terms.rollback)
     }
 
     pub(in crate::gate) fn rollback_of(&self, target: &Target) -> Option<&RollbackFacts> {

@@ -51,14 +51,13 @@ pub(in crate::gate) fn with_option(command: &str, option: &str) -> String {
 
 impl OperationPlan {
     pub(crate) fn guest_terms(&self, target: &Target) -> Option<&GuestTerms> {
-        self.details
-            .guests
+        self.guests
             .iter()
             .find(|terms| terms.guest == target.object)
     }
 
     pub(crate) fn guest_terms_mut(&mut self, target: &Target) -> Option<&mut GuestTerms> {
-        let mut all = self.details.guests.iter_mut();
+        let mut all = self.guests.iter_mut();
         all.find(|terms| terms.guest == target.object)
     }
 

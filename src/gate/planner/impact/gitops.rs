@@ -82,9 +82,7 @@ pub(super) fn of_git(plan: &mut OperationPlan, cx: &ImpactContext<'_>, kind: &st
         });
     }
     if is_drift && self_heals(app) {
-        plan.details
-            .self_heal_apps
-            .insert(object.clone(), app.reference());
+        plan.self_heal_apps.insert(object.clone(), app.reference());
     }
     let new = new_value(plan.operation);
     plan.impact
@@ -101,8 +99,7 @@ pub(in crate::gate) fn note_self_heal(
     if let Some(app) = apps.into_iter().find(|app| self_heals(app))
         && plan.impact.iter().any(ImpactLine::is_about_drift)
     {
-        plan.details
-            .self_heal_apps
+        plan.self_heal_apps
             .insert(target.reference(), app.reference());
     }
 }
