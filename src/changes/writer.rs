@@ -8,8 +8,8 @@ use crate::{
         backends::{CredentialsError, argo_settings, kube_settings, proxmox_settings},
     },
     gate::{
-        ArgoWriter, DryRun, Executor, Keeper, KubeWriter, NotKept, OperationPlan, PveWriter,
-        SilenceWriter, Stop, Target, Writer, keep::KeepRules,
+        ArgoWriter, ClientError, DryRun, Executor, Keeper, KubeWriter, NotKept, OperationPlan,
+        PveWriter, SenderError, SilenceWriter, Stop, Target, Writer, keep::KeepRules,
     },
     inventory::KeepChoice,
     sources::{
@@ -32,9 +32,10 @@ pub(crate) enum WriterError {
     Kube(#[from] ConnectError),
     #[error("Alertmanager: {0}")]
     Alertmanager(#[from] MonitoringError),
-    /// The public constructors of the Argo CD and Proxmox VE writers report errors as text.
-    #[error("{0}")]
-    Connect(String),
+    #[error(transparent)]
+    ArgoCd(#[from] SenderError),
+    #[error(transparent)]
+    Proxmox(#[from] ClientError),
 }
 
 /// The reason why a plan did not pass its dry run.
@@ -78,9 +79,7 @@ impl WriteConnection {
                 .find(|config| config.name == instance)
                 .ok_or_else(|| WriterError::NotConfigured(instance.into()))?;
             let settings = argo_settings(ctx, config).await?;
-            let writer = ArgoWriter::connect(&settings)
-                .await
-                .map_err(WriterError::Connect)?;
+            let writer = ArgoWriter::connect(&settings).await?;
             return Ok(Self::ArgoCd(Box::new(writer.until(stop))));
         }
         Ok(match pve_writer(ctx, &plan.targets).await? {
@@ -162,7 +161,7 @@ pub async fn kube_writer(
         context: Some(context.to_owned()),
         ..kube_settings(ctx)
     };
-    let writer = KubeWriter::connect_with(&settings, &ctx.logins).await?;
+    let writer = KubeWriter::connect(&settings, &ctx.logins).await?;
     Ok(Box::new(writer.until(stop)))
 }
 
@@ -186,6 +185,6 @@ async fn pve_writer(ctx: &Ctx, targets: &[Target]) -> Result<Option<PveWriter>, 
         .find(|config| config.name == host)
         .ok_or_else(|| WriterError::NotConfigured(host.into()))?;
     let settings = proxmox_settings(ctx, config).await?;
-    let writer = PveWriter::connect(&settings).map_err(WriterError::Connect)?;
+    let writer = PveWriter::connect(&settings)?;
     Ok(Some(writer.with_timeout(ctx.request_timeout())))
 }

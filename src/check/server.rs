@@ -36,7 +36,7 @@ impl Checker {
                         context: Some(context.into()),
                         ..kube_settings(&self.ctx)
                     };
-                    KubeWriter::connect_with(&settings, &self.ctx.logins)
+                    KubeWriter::connect(&settings, &self.ctx.logins)
                         .await
                         .map_err(|err| err.to_string())
                 }

@@ -43,6 +43,7 @@ pub use exec::proxmox::PveWriter;
 pub(crate) use exec::recover::recover;
 pub(crate) use exec::recover::{Readers, Settled};
 pub use exec::writer::{Executed, Writer};
+pub(crate) use exec::{argocd::request::SenderError, http::ClientError};
 
 pub(crate) use model::app_snapshot::{AppPart, Shown, Standing};
 pub use model::cancel::Stop;

@@ -22,7 +22,7 @@ use crate::text_file;
 
 /// An error while setting up TLS.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum TlsError {
+pub enum TlsError {
     /// The CA file is unreadable or invalid: its path and the reason.
     #[error("{0}: {1}")]
     CaFile(String, String),

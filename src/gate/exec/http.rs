@@ -9,7 +9,7 @@ use crate::sources::{
 
 /// The reason why no client can be built.
 #[derive(Debug, thiserror::Error)]
-pub(super) enum ClientError {
+pub enum ClientError {
     #[error(transparent)]
     Tls(#[from] TlsError),
     #[error(transparent)]

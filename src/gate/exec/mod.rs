@@ -5,7 +5,7 @@ pub(super) mod argocd;
 mod batch;
 pub(super) mod conflict;
 pub(super) mod executor;
-mod http;
+pub(super) mod http;
 pub(super) mod keeper;
 pub(super) mod kube;
 mod progress_entry;

@@ -5,7 +5,7 @@ mod client;
 mod commits;
 pub(in crate::gate) mod manifests;
 pub(super) mod operation;
-pub(super) mod request;
+pub(in crate::gate) mod request;
 pub(super) mod revisions;
 pub(super) mod verify;
 
@@ -25,7 +25,7 @@ use crate::{
 };
 use client::ApiApp;
 use operation::{AppReader, state, watch_operation};
-use request::{AppLocator, Sender, call};
+use request::{AppLocator, Sender, SenderError, call};
 use verify::CheckStage;
 
 /// The client that writes through Argo CD's API.
@@ -39,10 +39,9 @@ impl ArgoWriter {
     ///
     /// # Errors
     /// The settings are invalid, or the login was refused.
-    pub async fn connect(settings: &ArgoSettings) -> Result<Self, String> {
-        let sender = Sender::connect(settings).await.map_err(|err| {
-            tracing::warn!(instance = settings.name, error = ?redacted(&err), "the writer cannot connect");
-            err.to_string()
+    pub async fn connect(settings: &ArgoSettings) -> Result<Self, SenderError> {
+        let sender = Sender::connect(settings).await.inspect_err(|err| {
+            tracing::warn!(instance = settings.name, error = ?redacted(err), "the writer cannot connect");
         })?;
         Ok(Self {
             sender,

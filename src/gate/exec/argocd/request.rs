@@ -232,7 +232,7 @@ pub(super) const fn permission(request: &AppRequest) -> &'static str {
 
 /// The reason why no sender can be created.
 #[derive(Debug, thiserror::Error)]
-pub(super) enum SenderError {
+pub enum SenderError {
     #[error(transparent)]
     Client(#[from] ClientError),
     #[error(transparent)]

@@ -26,7 +26,7 @@ pub struct KubeWriter {
 
 impl KubeWriter {
     /// Connects with the reader's settings and logins, so that the user is not prompted again.
-    pub(crate) async fn connect_with(
+    pub(crate) async fn connect(
         settings: &KubeSettings,
         logins: &Logins,
     ) -> Result<Self, ConnectError> {

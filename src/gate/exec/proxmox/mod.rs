@@ -12,7 +12,7 @@ mod verify;
 
 use std::time::Duration;
 
-use super::wait::Wait;
+use super::{http::ClientError, wait::Wait};
 use crate::{
     gate::{
         DryRun, OperationPlan, Stop, Target,
@@ -43,9 +43,9 @@ impl PveWriter {
     ///
     /// # Errors
     /// If the CA file or the fingerprint is invalid.
-    pub fn connect(settings: &ProxmoxSettings) -> Result<Self, String> {
+    pub fn connect(settings: &ProxmoxSettings) -> Result<Self, ClientError> {
         Ok(Self {
-            client: Client::new(settings).map_err(|err| err.to_string())?,
+            client: Client::new(settings)?,
             stop: Stop::default(),
             account: match &settings.credentials {
                 Credentials::Token { id, .. } => id.clone(),
