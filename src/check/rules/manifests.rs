@@ -375,8 +375,19 @@ pub(crate) fn shared_objects(syncs: &Syncs, inventory: &Inventory) -> Vec<Object
         }
     }
     let results = pairs.into_iter().map(|([first, second], changed, more)| {
-        let more = if more == 0 { String::new() } else { format!(" and {}", counted(more, "other object")) };
-        changed.refused(CheckKind::Validation, format!("Applications {first} and {second} both deploy it{more}, so one of them stays OutOfSync")).warning().at(FieldPath::default())
+        let more = if more == 0 {
+            String::new()
+        } else {
+            format!(" and {}", counted(more, "other object"))
+        };
+        let text = format!(
+            "Applications {first} and {second} both deploy it{more}, \
+             so one of them stays OutOfSync"
+        );
+        changed
+            .refused(CheckKind::Validation, text)
+            .warning()
+            .at(FieldPath::default())
     });
     results.collect()
 }

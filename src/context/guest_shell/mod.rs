@@ -93,13 +93,11 @@ fn through_host(config: &SshConfig, guest: &Guest, destination: &str) -> Vec<Str
     let (user, host) = SshConfig::split(destination);
     let user = user.unwrap_or(&config.host_user);
     let id = guest.id.to_string();
-    let enter = ["sudo", "pct", "enter", id.as_str()];
-    ssh(
-        config,
-        Some(user),
-        host,
-        &enter[usize::from(user == "root")..],
-    )
+    let mut enter = vec!["pct", "enter", id.as_str()];
+    if user != "root" {
+        enter.insert(0, "sudo");
+    }
+    ssh(config, Some(user), host, &enter)
 }
 
 fn ssh(config: &SshConfig, user: Option<&str>, host: &str, remote: &[&str]) -> Vec<String> {

@@ -87,8 +87,9 @@ impl Files {
             let renames_release = text.contains("nameOverride:");
             if is_object || may_be_json_patch || renames_release {
                 let (documents, error) = yaml::documents(&without_schemas(&text).unwrap_or(text));
-                let error = error.filter(|_| is_object);
-                files.unread.extend(error.map(|_| path.clone()));
+                if is_object && error.is_some() {
+                    files.unread.push(path.clone());
+                }
                 let documents = documents.into_iter().flat_map(unlisted);
                 files.documents.insert(path.clone(), documents.collect());
             }

@@ -131,9 +131,12 @@ pub(super) fn bundled_client(classifier: &mut Classifier, arguments: &[Word]) ->
     ) {
         return false;
     }
-    let dashes = after.first().is_some_and(|word| word.text == "--");
+    let arguments = match after {
+        [dashes, rest @ ..] if dashes.text == "--" => rest,
+        all => all,
+    };
     let mut words = vec![client.clone()];
-    words.extend_from_slice(&after[usize::from(dashes)..]);
+    words.extend_from_slice(arguments);
     classifier.classify_words(&words);
     true
 }

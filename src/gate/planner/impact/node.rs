@@ -24,6 +24,24 @@ use crate::{
     },
 };
 
+/// An amount of CPU and memory.
+#[derive(Clone, Copy, Default)]
+struct Resources {
+    cpu: Quantity,
+    memory: Quantity,
+}
+
+impl Resources {
+    fn add(&mut self, cpu: Quantity, memory: Quantity) {
+        self.cpu += cpu;
+        self.memory += memory;
+    }
+
+    fn describe(self) -> String {
+        format!("{} CPU and {}", cores(self.cpu), self.memory.bytes())
+    }
+}
+
 /// Adds the CPU and memory that are free for new pods before and after the change, counting all
 /// nodes of the plan.
 pub(in crate::gate) fn of_free_capacity(
@@ -37,37 +55,37 @@ pub(in crate::gate) fn of_free_capacity(
     let uncordons = operation == NodeOperation::Uncordon;
     let drains = operation == NodeOperation::Drain;
     let nodes = capacity::nodes(cx.inventory, cx.profile);
-    let free = |is_schedulable: &dyn Fn(&NodeCapacity) -> bool| {
-        let schedulable = nodes
-            .iter()
-            .filter(|node| node.ready && is_schedulable(node));
-        schedulable.fold((Quantity::ZERO, Quantity::ZERO), |(cpu, memory), node| {
-            (cpu + node.cpu.free(), memory + node.memory.free())
-        })
-    };
     let is_target = |node: &NodeCapacity| cx.targets.iter().any(|key| key.name == node.node);
-    let before = free(&|node| !node.cordoned);
-    let after = free(&|node| {
-        if is_target(node) {
+    let mut before = Resources::default();
+    let mut after = Resources::default();
+    for node in nodes.iter().filter(|node| node.ready) {
+        if !node.cordoned {
+            before.add(node.cpu.free(), node.memory.free());
+        }
+        let is_schedulable = if is_target(node) {
             uncordons
         } else {
             !node.cordoned
+        };
+        if is_schedulable {
+            after.add(node.cpu.free(), node.memory.free());
         }
-    });
-    let drained = cx.targets.iter().filter(|_| drains);
-    let moved: (Quantity, Quantity) = drained
-        .flat_map(|key| running_on(cx, &key.name))
-        .filter(|pod| !pod.stays_with_node() && pod.meta.controller().is_some())
-        .filter(|pod| !on_eviction(cx.inventory, pod).is_some_and(|(_, fate)| fate.stays_off()))
-        .fold((Quantity::ZERO, Quantity::ZERO), |(cpu, memory), pod| {
-            (cpu + pod.request("cpu"), memory + pod.request("memory"))
-        });
-    let describe =
-        |(cpu, memory): (Quantity, Quantity)| format!("{} CPU and {}", cores(cpu), memory.bytes());
-    let (free_cpu, free_memory) = after;
-    let (moved_cpu, moved_memory) = moved;
-    let is_insufficient =
-        free_cpu - moved_cpu < Quantity::ZERO || free_memory - moved_memory < Quantity::ZERO;
+    }
+    let mut moved = Resources::default();
+    if drains {
+        let evicted = cx
+            .targets
+            .iter()
+            .flat_map(|key| running_on(cx, &key.name))
+            .filter(|pod| !pod.stays_with_node() && pod.meta.controller().is_some())
+            .filter(|pod| {
+                !on_eviction(cx.inventory, pod).is_some_and(|(_, fate)| fate.stays_off())
+            });
+        for pod in evicted {
+            moved.add(pod.request("cpu"), pod.request("memory"));
+        }
+    }
+    let is_insufficient = after.cpu < moved.cpu || after.memory < moved.memory;
     let level = if is_insufficient {
         ImpactLevel::Caution
     } else {
@@ -75,11 +93,11 @@ pub(in crate::gate) fn of_free_capacity(
     };
     let mut text = format!(
         "free for new pods: {} now, {} after",
-        describe(before),
-        describe(after)
+        before.describe(),
+        after.describe()
     );
     if drains {
-        text.push_str(&format!("; the evicted pods request {}", describe(moved)));
+        text.push_str(&format!("; the evicted pods request {}", moved.describe()));
     }
     let line = ImpactLine::new(level, text).for_whole_change();
     plan.impact.push(if is_insufficient {

@@ -189,7 +189,7 @@ impl OperationPlan {
             Some((found, preview.unwrap_or_default()))
         });
         let (found, previews): (Vec<Object>, Vec<Preview>) = current.unzip();
-        if found.first().is_none()
+        if found.is_empty()
             && let Some(target) = self.targets.first()
         {
             return Err(NotPlanned::Gone(target.title.clone()));

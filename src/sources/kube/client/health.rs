@@ -196,7 +196,11 @@ impl HealthChecker {
                 }
                 () = tokio::time::sleep(silence.unwrap_or(INTERVAL)) => None,
             };
-            overdue = overdue.or(Some(probe)).filter(|_| ended.is_none());
+            overdue = if ended.is_none() {
+                overdue.or(Some(probe))
+            } else {
+                None
+            };
             match &ended {
                 Some((Err(ReadError::Transport(_) | ReadError::TimedOut(_)), _)) => {
                     is_connection_lost = silence.is_some()

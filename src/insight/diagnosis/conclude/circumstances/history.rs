@@ -18,7 +18,7 @@ const BEFORE: i64 = 3600;
 const SAME_TIME: i64 = 30;
 /// Maximum number of changes that are quoted.
 const MAX_CHANGES: usize = 4;
-/// What stands for the field of these facts, which several fields give together.
+/// Placeholder path for evidence that has no single field.
 const HISTORY: &str = "(history)";
 
 pub(super) fn of_pod(cx: &Context<'_>, pod: &Pod) -> Vec<Evidence> {
@@ -57,14 +57,14 @@ pub(super) fn of_pod(cx: &Context<'_>, pod: &Pod) -> Vec<Evidence> {
         }));
     }
     // A container without a readiness probe is ready for a moment at each start.
-    let landmarks = [
-        (unready_since, "the pod stopped being ready"),
-        (created, "the pod was created"),
-    ];
-    let is_one = unready_since
+    let was_never_ready = unready_since
         .zip(created)
-        .is_some_and(|(a, b)| seconds(b, a) <= SAME_TIME);
-    let landmarks = &landmarks[usize::from(is_one)..];
+        .is_some_and(|(unready, created)| seconds(created, unready) <= SAME_TIME);
+    let mut landmarks = Vec::new();
+    if !was_never_ready {
+        landmarks.push((unready_since, "the pod stopped being ready"));
+    }
+    landmarks.push((created, "the pod was created"));
     let recent = changes.iter().filter_map(|(object, what, at)| {
         let when = landmarks
             .iter()
@@ -81,7 +81,7 @@ pub(super) fn of_pod(cx: &Context<'_>, pod: &Pod) -> Vec<Evidence> {
     });
     recent
         .take(MAX_CHANGES)
-        .chain(past_success(cx, pod, is_one))
+        .chain(past_success(cx, pod, was_never_ready))
         .collect()
 }
 

@@ -181,11 +181,13 @@ pub(crate) fn blocking(
         let blocked = !policies
             .iter()
             .any(|policy| allows(cx, policy, &connection, inbound));
+        if !blocked {
+            return None;
+        }
         // The policy written for this pod is the one to change, not the default deny.
         let policy = policies
             .into_iter()
-            .max_by_key(|policy| policy.peer_count())
-            .filter(|_| blocked)?;
+            .max_by_key(|policy| policy.peer_count())?;
         Some((policy, inbound, port.port))
     })
 }

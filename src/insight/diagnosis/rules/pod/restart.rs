@@ -309,9 +309,10 @@ impl Run<'_> {
                 .find(self.pod.meta.namespace(), name)
         };
         let linked = |word: &str| {
-            let name = word
-                .strip_suffix(LINK)
-                .filter(|_| !self.pod.spec.disables_service_links)?;
+            if self.pod.spec.disables_service_links {
+                return None;
+            }
+            let name = word.strip_suffix(LINK)?;
             find(&name.to_lowercase().replace('_', "-"))
         };
         let is_newer = |created: Option<Time>| created > Some(self.started);
