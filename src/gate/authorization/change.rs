@@ -8,7 +8,7 @@ use crate::gate::{
     model::git_way::{self, GitLookup},
 };
 
-/// A change: its description, what it needs, and the work `W` that makes it. Outside `redbutton` it
+/// A change: its description, what it needs, and the work `W` that makes it. Outside the gate it
 /// can only be read.
 #[derive(Clone, Debug)]
 pub struct Change<W = Work> {

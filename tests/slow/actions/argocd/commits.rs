@@ -1,4 +1,4 @@
-//! Commits that Argo CD has not seen when a dialog opens. `tests/real/argocd` checks the same against
+//! Commits that Argo CD has not seen when a dialog opens. `real::argocd` checks the same against
 //! a real server.
 
 use redbutton::internal::{
