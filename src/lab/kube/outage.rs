@@ -56,9 +56,10 @@ pub(super) fn denied(lab: &Lab) -> Option<Response> {
 }
 
 /// Passes the response to a write through. During a `lost` outage, the connection breaks instead,
-/// after the write was applied.
+/// after the write was applied. A refusal, such as a conflict, still arrives.
 pub(super) fn drop_if_lost(lab: &Lab, response: Response) -> Response {
-    if lab.api_outage().is_none_or(|outage| outage.kind != "lost") {
+    let is_lost = lab.api_outage().is_some_and(|outage| outage.kind == "lost");
+    if !is_lost || !response.status().is_success() {
         return response;
     }
     let broken = futures::stream::once(async {
