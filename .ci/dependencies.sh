@@ -33,12 +33,7 @@ save_dependencies() {
 
 # Usage: copy_dependencies FROM TO
 copy_dependencies() {
-    local unit own=()
-    # All files of a unit have its hash in their names.
-    for unit in "$1"/.fingerprint/redbutton-*; do
-        own+=("--exclude=*-${unit##*-}*")
-    done
     mkdir "$2"
     # The default format rounds the file times, which Cargo compares.
-    tar -C "$1" --format=posix "${own[@]}" -cf - .fingerprint build deps | tar -C "$2" -xf -
+    tar -C "$1" --format=posix --anchored --exclude=build/redbutton -cf - build | tar -C "$2" -xf -
 }

@@ -9,22 +9,29 @@ use std::{
 const USES: &str = "use redbutton::internal::gate::*;\n";
 const AUTHORIZED: &str = "Authorized<OperationPlan>";
 
-/// Returns the library that Cargo built for this test, or the newest if there are several.
-fn library() -> PathBuf {
-    let folder = Path::new(env!("CARGO_BIN_EXE_redbutton")).with_file_name("deps");
-    let built = std::fs::read_dir(folder).unwrap().flatten();
+/// Returns the output folder of each unit that Cargo has built, which is `build/PACKAGE/HASH/out`.
+fn output_folders() -> Vec<PathBuf> {
+    let build = Path::new(env!("CARGO_BIN_EXE_redbutton")).with_file_name("build");
+    let units = entries(&build).flat_map(|package| entries(&package));
+    units.map(|unit| unit.join("out")).collect()
+}
+
+fn entries(folder: &Path) -> impl Iterator<Item = PathBuf> + use<> {
+    let entries = std::fs::read_dir(folder).into_iter().flatten();
+    entries.map(|entry| entry.unwrap().path())
+}
+
+/// Returns the metadata of the library that Cargo built for this test, or of the newest if there are several.
+fn library(folders: &[PathBuf]) -> PathBuf {
+    let built = folders.iter().flat_map(|folder| entries(folder));
     built
         .filter(|file| {
-            let name = file.file_name().into_string().unwrap_or_default();
+            let name = file.file_name().unwrap().to_string_lossy();
             name.starts_with("libredbutton-") && name.ends_with(".rlib")
         })
-        .max_by_key(|file| {
-            file.metadata()
-                .and_then(|metadata| metadata.modified())
-                .unwrap()
-        })
+        .max_by_key(|file| file.metadata().unwrap().modified().unwrap())
         .unwrap()
-        .path()
+        .with_extension("rmeta")
 }
 
 /// Compiles `program` and returns the compiler's error codes.
@@ -32,7 +39,8 @@ fn errors(program: &str) -> Vec<String> {
     let folder = tempfile::tempdir().unwrap();
     let source = folder.path().join("written.rs");
     std::fs::write(&source, format!("{USES}{program}")).unwrap();
-    let library = library();
+    let folders = output_folders();
+    let library = library(&folders);
     let out = Command::new(std::env::var("RUSTC").unwrap_or_else(|_| "rustc".into()))
         .args([
             "--edition",
@@ -43,11 +51,11 @@ fn errors(program: &str) -> Vec<String> {
             "metadata",
         ])
         .args(["--error-format", "json", "-A", "warnings"])
-        .arg("-L")
-        .arg(format!(
-            "dependency={}",
-            library.parent().unwrap().display()
-        ))
+        .args(
+            folders
+                .iter()
+                .map(|folder| format!("-Ldependency={}", folder.display())),
+        )
         .arg("--extern")
         .arg(format!("redbutton={}", library.display()))
         .arg("--out-dir")
