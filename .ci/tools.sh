@@ -25,7 +25,7 @@ use_tools() {
         export REDBUTTON_MCP_PYTHON="$prefix/bin/python"
     fi
     if ! command -v ansible-playbook >/dev/null; then
-        install_once ansible from_pip "$(python_path)" 'ansible-core==2.19.*'
+        install_once ansible from_pip "$(python_path)" 'ansible-core==2.22.*'
         export PATH="$PATH:$prefix/bin"
     fi
 }
