@@ -27,7 +27,7 @@ jobs:
     env:
       CARGO_BUILD_JOBS: ${{ matrix.jobs }}
       # Fixed, because each version of Clippy has new lints.
-      RUSTUP_TOOLCHAIN: "1.95"
+      RUSTUP_TOOLCHAIN: "1.100"
     steps:
       - uses: actions/checkout@v5
         with:

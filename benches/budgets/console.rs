@@ -81,7 +81,7 @@ impl Console {
             }
         });
         Self {
-            parser: vt100::Parser::new(50, 200, 0),
+            parser: vt100::Parser::new(50.try_into().unwrap(), 200.try_into().unwrap(), 0),
             output,
             input,
             child,

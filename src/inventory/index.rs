@@ -8,7 +8,7 @@ use smallvec::SmallVec;
 use crate::domain::{App, Claim, Event, HasMeta, Key, Pod, Quantity, Recorder, Text, Vmi};
 
 /// Most values belong to a single object, so one key is stored inline.
-type Keys = SmallVec<[Key; 1]>;
+type Keys = SmallVec<Key, 1>;
 
 /// Maps a value to the keys of the objects that have it.
 #[derive(Clone, Debug)]

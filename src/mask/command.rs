@@ -100,7 +100,7 @@ fn parse(body: &str, is_flow: bool) -> Option<Value> {
         return None;
     }
     let json = serde_json::from_str(body).ok();
-    let value: Value = json.or_else(|| crate::yaml::from_str(body).ok())?;
+    let value: Value = json.or_else(|| crate::yaml::value(body).ok())?;
     (value.is_object() || value.is_array()).then_some(value)
 }
 

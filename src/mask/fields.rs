@@ -189,13 +189,11 @@ fn mask_helm_values(helm: &mut Map<String, Value>) {
     let Some(Value::String(text)) = helm.get_mut("values") else {
         return;
     };
-    let written = crate::yaml::from_str(text)
-        .ok()
-        .and_then(|mut values: Value| {
-            mask_by_key("", &mut values, false);
-            mask_fields(&mut values);
-            crate::yaml::to_string(&values).ok()
-        });
+    let written = crate::yaml::value(text).ok().and_then(|mut values: Value| {
+        mask_by_key("", &mut values, false);
+        mask_fields(&mut values);
+        crate::yaml::to_string(&values).ok()
+    });
     *text = written.unwrap_or_else(|| MASK.into());
 }
 

@@ -95,7 +95,7 @@ impl OutputMasker {
         let (_, value) = field(&folded[column(&folded)..])?;
         let start = &folded[..folded.len() - value.len()];
         // The output may end inside the string.
-        let parse = |text: &str| crate::yaml::from_str::<Value>(&format!("a: {text}")).ok();
+        let parse = |text: &str| crate::yaml::value(&format!("a: {text}")).ok();
         let parsed = parse(value).or_else(|| parse(&format!("{value} {}", &value[..1])));
         let Some(text) = parsed.as_ref().and_then(|parsed| parsed["a"].as_str()) else {
             let lines = folded.lines().map(|line| self.mask_line(line));

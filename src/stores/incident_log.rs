@@ -47,7 +47,7 @@ struct StoredSummary {
 
 /// Returns the file for an API server. `oc project` gives one cluster many contexts.
 pub(crate) fn path(state: &Path, server: &str) -> PathBuf {
-    let hash = format!("{:x}", Sha256::digest(server));
+    let hash = hex::encode(Sha256::digest(server));
     state
         .join("incidents")
         .join(format!("{}.jsonl", &hash[..16]))

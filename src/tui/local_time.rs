@@ -2,7 +2,7 @@
 
 use std::sync::LazyLock;
 
-use jiff::{Zoned, civil::DateTime, tz::TimeZone};
+use jiff::{ZonedDateTime, civil::DateTime, tz::TimeZone};
 use regex::{Captures, Regex};
 
 use super::app::App;
@@ -21,8 +21,8 @@ impl App {
     }
 
     /// Returns a time in the zone of the screens.
-    pub(super) fn local(&self, time: Time) -> Zoned {
-        time.to_zoned(self.zone.clone())
+    pub(super) fn local(&self, time: Time) -> ZonedDateTime {
+        time.to_zoned_datetime(self.zone.clone())
     }
 
     /// Converts the times in one of the program's own sentences. It is not for a command or a
@@ -57,7 +57,7 @@ fn convert(text: &str, zone: &TimeZone, suffix: &str) -> String {
     };
     let converted = in_utc.replace_all(text, |found: &Captures<'_>| {
         let written = found[1].parse::<DateTime>();
-        let Ok(time) = written.and_then(|time| time.to_zoned(TimeZone::UTC)) else {
+        let Ok(time) = written.and_then(|time| time.to_zoned_datetime(TimeZone::UTC)) else {
             return found[0].to_owned();
         };
         let clock = if found.get(2).is_some() { "%T" } else { "%R" };

@@ -98,20 +98,22 @@ fn line_where_aliases_exceed(text: &str, limit: usize) -> Option<usize> {
     let mut copied = 0;
     for (event, span) in Parser::new_from_str(text).map_while(Result::ok) {
         match event {
-            Event::Scalar(value, _, anchor, _) => {
-                sizes.insert(anchor, NODE_BYTES + value.len());
+            Event::Scalar {
+                value, anchor_id, ..
+            } => {
+                sizes.insert(anchor_id, NODE_BYTES + value.len());
                 total += NODE_BYTES + value.len();
             }
-            Event::SequenceStart(_, anchor, _) | Event::MappingStart(_, anchor, _) => {
-                open.push((anchor, total));
+            Event::SequenceStart { anchor_id, .. } | Event::MappingStart { anchor_id, .. } => {
+                open.push((anchor_id, total));
                 total += NODE_BYTES;
             }
-            Event::SequenceEnd | Event::MappingEnd => {
-                let (anchor, start) = open.pop()?;
-                sizes.insert(anchor, total - start);
+            Event::SequenceEnd { .. } | Event::MappingEnd { .. } => {
+                let (anchor_id, start) = open.pop()?;
+                sizes.insert(anchor_id, total - start);
             }
-            Event::Alias(anchor) => {
-                let size = sizes.get(&anchor).copied().unwrap_or(NODE_BYTES);
+            Event::Alias { anchor_id, .. } => {
+                let size = sizes.get(&anchor_id).copied().unwrap_or(NODE_BYTES);
                 total += size;
                 copied += size;
                 if copied > limit {
@@ -129,11 +131,11 @@ mod tests {
     use serde_json::Value;
 
     use super::*;
-    use crate::yaml::{documents, from_str};
+    use crate::yaml::{documents, value};
 
     /// Returns the message with which both entry points refuse a text.
     fn refusal(text: &str) -> String {
-        assert!(from_str::<Value>(text).is_err());
+        assert!(value(text).is_err());
         documents(text).1.unwrap().to_string()
     }
 
@@ -141,7 +143,7 @@ mod tests {
     fn yaml_may_be_nested_as_deeply_as_json() {
         let nested = |depth| format!("{}1{}", "{\"a\": ".repeat(depth), "}".repeat(depth));
         let deepest: Value = serde_json::from_str(&nested(MAX_DEPTH)).unwrap();
-        assert_eq!(from_str::<Value>(&nested(MAX_DEPTH)).unwrap(), deepest);
+        assert_eq!(value(&nested(MAX_DEPTH)).unwrap(), deepest);
         assert_eq!(documents(&nested(MAX_DEPTH)).0, [deepest]);
         for text in [
             nested(MAX_DEPTH + 1),
@@ -174,7 +176,7 @@ mod tests {
     #[test]
     fn ordinary_use_of_aliases_is_within_the_limits() {
         let text = format!("- &a {{b: c}}\n{}", "- {<<: *a, d: e}\n".repeat(11_000));
-        let list: Value = from_str(&text).unwrap();
+        let list: Value = value(&text).unwrap();
         assert_eq!(list[11_000]["b"], "c");
         assert!(has_aliases(&text));
         assert!(!has_aliases("a: cd /x && rm *\n"));

@@ -4,6 +4,7 @@
 
 pub(crate) mod edit;
 mod limits;
+mod untyped;
 
 use serde::{Serialize, de::DeserializeOwned};
 use serde_json::Value;
@@ -13,6 +14,7 @@ use serde_saphyr::{
 
 pub(crate) use limits::has_aliases;
 pub(crate) use serde_saphyr::Error;
+use untyped::Untyped;
 
 fn options(max_depth: usize) -> Options {
     // A dump can be of any size, so only nesting and alias expansion are limited: see `limits`.
@@ -36,12 +38,17 @@ fn options(max_depth: usize) -> Options {
     // An unquoted `on`, `0644` or `1_000` stays a string.
     options.strict_booleans = true;
     options.leading_zero_numbers_as_strings = true;
-    options.underscored_numbers_as_strings = true;
+    options.allow_numeric_underscores = false;
     options.non_finite_float_policy = NonFiniteFloatPolicy::PassThrough;
     options
 }
 
-/// Parses a text that holds one document.
+/// Parses a text that holds one document of any shape.
+pub(crate) fn value(text: &str) -> Result<Value, Error> {
+    from_str(text).map(|Untyped(value)| value)
+}
+
+/// Parses a text that holds one document of a known type. For a [`Value`], use [`value`].
 pub(crate) fn from_str<T: DeserializeOwned + Send>(text: &str) -> Result<T, Error> {
     limits::check_aliases(text)?;
     limits::within_depth(|depth| serde_saphyr::from_str_with_options(text, options(depth)))
@@ -74,7 +81,8 @@ fn documents_with(text: &str, options: fn(usize) -> Options) -> (Vec<Value>, Opt
         let mut bytes = text.as_bytes();
         documents.clear();
         for document in serde_saphyr::read_with_options(&mut bytes, options(depth)) {
-            documents.push(document?);
+            let Untyped(value) = document?;
+            documents.push(value);
         }
         Ok(())
     };
@@ -105,6 +113,14 @@ mod tests {
             "a:\n- \"on\"\n- \"0644\"\n- \"1e3\"\n- \"true\"\nb: |\n  x\n  y\nc: {}\n"
         );
         assert_eq!(from_str::<Value>(&text).unwrap(), value);
+    }
+
+    #[test]
+    fn an_integer_beyond_64_bits_is_a_float() {
+        let text = "id: [100000000000000000000000, -100000000000000000000000]\n";
+        let expected = json!({"id": [1e23, -1e23]});
+        assert_eq!(value(text).unwrap(), expected);
+        assert_eq!(readable_documents(text), [expected]);
     }
 
     #[test]

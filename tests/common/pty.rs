@@ -160,7 +160,7 @@ impl Screen {
         let (tx, output) = mpsc::channel();
         std::thread::spawn(move || forward_whole_frames(reader, &tx));
         Self {
-            parser: vt100::Parser::new(40, 120, 0),
+            parser: vt100::Parser::new(40.try_into().unwrap(), 120.try_into().unwrap(), 0),
             raw: Vec::new(),
             output,
             input,
@@ -189,7 +189,7 @@ impl Screen {
             vt100::Color::Idx(index) => Color::Indexed(index),
             vt100::Color::Rgb(r, g, b) => Color::Rgb(r, g, b),
         };
-        let mut buffer = Buffer::empty(Rect::new(0, 0, columns, rows));
+        let mut buffer = Buffer::empty(Rect::new(0, 0, columns.get(), rows.get()));
         for at in buffer.area.positions() {
             let from = screen.cell(at.y, at.x).unwrap();
             let to = &mut buffer[at];
@@ -336,7 +336,8 @@ impl Screen {
             pixel_height: 0,
         };
         self.master.resize(size).unwrap();
-        self.parser.screen_mut().set_size(rows, cols);
+        self.parser
+            .set_size(rows.try_into().unwrap(), cols.try_into().unwrap());
         // Clear the screen, so that everything read from now on was drawn for the new size.
         self.parser.process(b"\x1b[2J");
     }

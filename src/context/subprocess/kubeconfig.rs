@@ -116,8 +116,7 @@ pub(crate) fn remove_credentials(ctx: &Ctx) {
 }
 
 fn remove_users(file: &Path) -> io::Result<()> {
-    let mut config: Value =
-        crate::yaml::from_str(&std::fs::read_to_string(file)?).unwrap_or_default();
+    let mut config: Value = crate::yaml::value(&std::fs::read_to_string(file)?).unwrap_or_default();
     if config["users"][0].is_null() {
         return Ok(());
     }

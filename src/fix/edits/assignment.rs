@@ -210,7 +210,7 @@ impl Assignment {
             return Ok(text.into());
         }
         if is_collection || text.starts_with(QUOTES) {
-            return crate::yaml::from_str::<Value>(text)
+            return crate::yaml::value(text)
                 .or_else(|_| undecided(format!("the value for {path} is not valid YAML or JSON")));
         }
         let apparent = serde_json::from_str(text).unwrap_or_else(|_| Value::from(text));

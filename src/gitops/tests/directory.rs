@@ -59,7 +59,7 @@ fn recurse_include_and_exclude_choose_the_files() {
 
 #[test]
 fn a_list_in_a_json_file_stays_json() {
-    let items = [SERVICE, DEPLOYMENT].map(|text| yaml::from_str::<Value>(text).unwrap());
+    let items = [SERVICE, DEPLOYMENT].map(|text| yaml::value(text).unwrap());
     let list = format!(
         "{:#}",
         json!({"apiVersion": "v1", "kind": "List", "items": items})

@@ -163,7 +163,7 @@ pub(super) struct Live {
 impl Live {
     /// The manifest in the namespace `prod`, managed by an Application whose path is `path`.
     pub(super) fn new(manifest: &str, path: &str) -> Self {
-        let mut object: Value = yaml::from_str(manifest).unwrap();
+        let mut object: Value = yaml::value(manifest).unwrap();
         object["metadata"]["namespace"] = "prod".into();
         let application = Some(json!({
             "metadata": {"name": "shop", "namespace": "argocd"},

@@ -23,7 +23,7 @@ pub struct Suppression {
 
 impl Suppression {
     fn has_expired(&self, now: Time) -> bool {
-        now.to_zoned(TimeZone::UTC).date() > self.until
+        now.to_zoned_datetime(TimeZone::UTC).date() > self.until
     }
 
     fn covers(&self, finding: &Finding) -> bool {

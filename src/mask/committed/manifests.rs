@@ -110,8 +110,7 @@ fn entries(text: &str) -> Vec<Entry> {
     let mut found = Vec::new();
     for (at, row) in rows.iter().enumerate() {
         if row.content.starts_with(['{', '[']) && row.content.contains("Secret") {
-            let object: Value =
-                yaml::from_str(row.content.trim_end_matches(',')).unwrap_or_default();
+            let object: Value = yaml::value(row.content.trim_end_matches(',')).unwrap_or_default();
             add_objects(&mut found, row.number, &object);
         }
         match row.entry() {
@@ -154,7 +153,7 @@ fn add_fields(found: &mut Vec<Entry>, rows: &[Row<'_>], column: usize) {
             continue;
         };
         if inline.starts_with('{') && inline.contains('}') {
-            let values: Value = yaml::from_str(inline.trim_end_matches(',')).unwrap_or_default();
+            let values: Value = yaml::value(inline.trim_end_matches(',')).unwrap_or_default();
             add_values(found, row.number, field, &values);
         }
         let entries = below(rows, at);

@@ -133,7 +133,7 @@ pub(crate) fn new_workload(
     };
     let mut objects = scaffold::app_objects(site, &target.name, &target.namespace, &options)?;
     if let Some(deployment) = objects.first_mut() {
-        merge(deployment, yaml::from_str(patch).map_err(Box::new)?);
+        merge(deployment, yaml::value(patch).map_err(Box::new)?);
     }
     let documents = objects.iter().map(yaml::to_string);
     let text = documents.collect::<Result<Vec<_>, _>>()?.join("---\n");

@@ -147,7 +147,7 @@ impl Writer {
 
     fn time(&self, at: Time) -> String {
         let local = at
-            .to_zoned(self.zone.clone())
+            .to_zoned_datetime(self.zone.clone())
             .strftime("%Y-%m-%d %H:%M")
             .to_string();
         if at > self.now {

@@ -40,11 +40,11 @@ impl Lines {
         let mut open: Vec<(usize, Option<usize>)> = Vec::new();
         for (event, span) in Parser::new_from_str(text).map_while(Result::ok) {
             let content = match event {
-                Event::Scalar(value, style, ..) => Content::Scalar(value.into_owned(), style),
-                Event::MappingStart(..) => Content::Mapping(FxHashMap::default()),
-                Event::SequenceStart(style, ..) => Content::List(Vec::new(), style),
-                Event::Alias(_) => Content::Alias,
-                Event::MappingEnd | Event::SequenceEnd => {
+                Event::Scalar { value, style, .. } => Content::Scalar(value.into_owned(), style),
+                Event::MappingStart { .. } => Content::Mapping(FxHashMap::default()),
+                Event::SequenceStart { style, .. } => Content::List(Vec::new(), style),
+                Event::Alias { .. } => Content::Alias,
+                Event::MappingEnd { .. } | Event::SequenceEnd { .. } => {
                     open.pop();
                     continue;
                 }
@@ -89,7 +89,7 @@ impl Lines {
     /// Returns the text of a field that is a `|` scalar, and so starts on the next line.
     pub(crate) fn literal(&self, document: usize, path: &FieldPath) -> Option<&str> {
         match &self.nearest(document, path)?.content {
-            Content::Scalar(text, ScalarStyle::Literal) => Some(text),
+            Content::Scalar(text, ScalarStyle::Literal { .. }) => Some(text),
             _ => None,
         }
     }
@@ -140,7 +140,7 @@ impl Content {
     }
 
     fn is_null(&self) -> bool {
-        matches!(self, Self::Scalar(_, ScalarStyle::Plain))
+        matches!(self, Self::Scalar(_, ScalarStyle::Plain { .. }))
             && matches!(self.text(), "" | "~" | "null" | "Null" | "NULL")
     }
 }

@@ -146,7 +146,7 @@ impl Style {
             && !(in_flow
                 && (text.contains([',', '[', ']', '{', '}', '?']) || text.starts_with(':')))
             && NOT_A_STRING.as_ref().is_some_and(|re| !re.is_match(text))
-            && crate::yaml::from_str::<Value>(text).is_ok_and(|parsed| parsed == text);
+            && crate::yaml::value(text).is_ok_and(|parsed| parsed == text);
         if is_plain {
             text.into()
         } else {

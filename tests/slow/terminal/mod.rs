@@ -268,7 +268,7 @@ fn closing_the_terminal_ends_the_program() {
     drop(pair.slave);
     let mut reader = pair.master.try_clone_reader().unwrap();
     let mut writer = pair.master.take_writer().unwrap();
-    let mut parser = vt100::Parser::new(40, 120, 0);
+    let mut parser = vt100::Parser::new(40.try_into().unwrap(), 120.try_into().unwrap(), 0);
     let mut wait_for = |text| {
         let mut buffer = [0; 8192];
         let deadline = std::time::Instant::now() + pty::TIMEOUT;

@@ -6,8 +6,6 @@ mod merge;
 mod new_objects;
 mod probes;
 
-use serde_json::Value;
-
 use super::{
     FixInput, NoFix, for_class, mounts,
     target::{Target, plain},
@@ -27,7 +25,7 @@ pub(crate) fn for_finding(input: &FixInput<'_>, finding: &Finding) -> Result<Pro
         return for_class(input.inventory, input.manifest, &object);
     }
     let patch = finding.fix.patch.as_deref();
-    let Some(patch) = patch.and_then(|patch| crate::yaml::from_str::<Value>(patch).ok()) else {
+    let Some(patch) = patch.and_then(|patch| crate::yaml::value(patch).ok()) else {
         return Err(without_patch(input, finding));
     };
     if text(&patch["kind"]) != &*object.kind {

@@ -13,11 +13,11 @@ pub(super) struct Relation<'a> {
     /// A host port that both use.
     pub port: Option<i32>,
     /// The topology keys over which the anti-affinity of either keeps them apart.
-    pub apart: SmallVec<[&'a str; 1]>,
+    pub apart: SmallVec<&'a str, 1>,
     /// The other pod matches all of the pod's affinity terms.
     pub attracts: bool,
     /// The positions of the spread constraints that count the other pod.
-    pub counted_by: SmallVec<[usize; 2]>,
+    pub counted_by: SmallVec<usize, 2>,
 }
 
 /// A running pod that affects the scheduling of another.

@@ -191,7 +191,7 @@ fn typed(text: &str, is_bare: bool, json: &mut String) -> Option<()> {
         _ if matches!(text, "null" | "true" | "false" | "0") => json.push_str(text),
         [b'1'..=b'9', ..] if is_small(text) => json.push_str(text),
         _ if may_be_non_string(text, unsigned) => {
-            let value: serde_json::Value = crate::yaml::from_str(text).ok()?;
+            let value: serde_json::Value = crate::yaml::value(text).ok()?;
             write!(json, "{value}").ok()?;
         }
         _ => string(text, is_bare, json)?,

@@ -38,7 +38,7 @@ pub(super) fn read(path: &Path) -> Result<Kubeconfig, KubeconfigError> {
 }
 
 fn with_completed_contexts(text: &str) -> Option<Kubeconfig> {
-    let mut config: Value = yaml::from_str(text).ok()?;
+    let mut config: Value = yaml::value(text).ok()?;
     for named in config.get_mut("contexts")?.as_array_mut()? {
         if let Some(context @ Value::Object(_)) = named.get_mut("context")
             && context["cluster"].is_null()

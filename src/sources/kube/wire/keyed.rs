@@ -32,7 +32,7 @@ impl<'de> Deserialize<'de> for DataValue {
         const POLICIES: &str = "volumePolicies";
         let value = Value::deserialize(deserializer)?;
         let text = value.as_str().filter(|text| text.contains(POLICIES));
-        let document = text.and_then(|text| crate::yaml::from_str::<Value>(text).ok());
+        let document = text.and_then(|text| crate::yaml::value(text).ok());
         let policy = document.filter(|document| document[POLICIES].is_array());
         Ok(Self(policy.map(|policy| policy.to_string())))
     }

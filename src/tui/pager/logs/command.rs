@@ -1,6 +1,6 @@
 //! The `:logs` command.
 
-use jiff::Zoned;
+use jiff::ZonedDateTime;
 
 use super::{
     open::{logs, show_pods},
@@ -74,7 +74,11 @@ pub(crate) fn run(app: &mut App, arguments: &str) {
     }
 }
 
-fn parse(arguments: &str, namespace: Option<String>, now: &Zoned) -> Result<Options, CommandError> {
+fn parse(
+    arguments: &str,
+    namespace: Option<String>,
+    now: &ZonedDateTime,
+) -> Result<Options, CommandError> {
     let mut options = Options {
         namespace,
         ..Options::default()

@@ -76,7 +76,7 @@ pub(super) fn written_time(line: &str, now: Time) -> Option<Time> {
         return Time::new(seconds.parse().ok()?, nanoseconds).ok();
     }
     let year = group(1).map_or_else(
-        || now.to_zoned(TimeZone::UTC).year().to_string(),
+        || now.to_zoned_datetime(TimeZone::UTC).year().to_string(),
         str::to_owned,
     );
     let month = group(2).or(group(4))?;

@@ -1,6 +1,6 @@
 //! The time range of a log.
 
-use jiff::{Zoned, civil};
+use jiff::{ZonedDateTime, civil};
 
 use crate::domain::Time;
 
@@ -28,11 +28,11 @@ pub(crate) struct TimeRange {
 impl TimeRange {
     /// Parses `START`, `START..END` or `..END`. Returns `None` if there is no bound. A time
     /// without an offset is in the zone of `now`.
-    pub(crate) fn parse(text: &str, now: &Zoned) -> Result<Option<Self>, RangeError> {
+    pub(crate) fn parse(text: &str, now: &ZonedDateTime) -> Result<Option<Self>, RangeError> {
         let (start, end) = text.split_once("..").unwrap_or((text, ""));
         let since = bound(start, now, |clock| last_at(clock, now))?;
         let until = bound(end, now, |clock| match since {
-            Some(since) => first_after(clock, &since.to_zoned(now.time_zone().clone())),
+            Some(since) => first_after(clock, &since.to_zoned_datetime(now.time_zone().clone())),
             None => last_at(clock, now),
         })?;
         match (since, until) {
@@ -48,7 +48,7 @@ impl TimeRange {
     }
 
     /// Returns the range as it can be typed.
-    pub(crate) fn text(self, now: &Zoned) -> String {
+    pub(crate) fn text(self, now: &ZonedDateTime) -> String {
         match self.bounds(now) {
             [since, None] => since.unwrap_or_default(),
             bounds => bounds.map(Option::unwrap_or_default).join(".."),
@@ -56,7 +56,7 @@ impl TimeRange {
     }
 
     /// Returns a label such as `from 14:00:00 to 14:05:00`.
-    pub(crate) fn label(self, now: &Zoned) -> String {
+    pub(crate) fn label(self, now: &ZonedDateTime) -> String {
         match self.bounds(now) {
             [Some(since), Some(until)] => format!("from {since} to {until}"),
             [Some(since), None] => format!("since {since}"),
@@ -65,7 +65,7 @@ impl TimeRange {
     }
 
     /// Formats the bounds, with their dates unless both are today.
-    fn bounds(self, now: &Zoned) -> [Option<String>; 2] {
+    fn bounds(self, now: &ZonedDateTime) -> [Option<String>; 2] {
         let local = |time: Time| now.time_zone().to_datetime(time);
         let bounds = [self.since, self.until].map(|time| time.map(local));
         let is_today = bounds
@@ -81,7 +81,7 @@ impl TimeRange {
 /// `place` gives its date.
 fn bound(
     text: &str,
-    now: &Zoned,
+    now: &ZonedDateTime,
     place: impl FnOnce(civil::Time) -> Option<Time>,
 ) -> Result<Option<Time>, RangeError> {
     let text = text.trim();
@@ -108,19 +108,19 @@ fn bound(
 }
 
 /// Returns the last time, not after `limit`, at which a clock in its zone showed `clock`.
-fn last_at(clock: civil::Time, limit: &Zoned) -> Option<Time> {
+fn last_at(clock: civil::Time, limit: &ZonedDateTime) -> Option<Time> {
     let same_day = on(limit.date(), clock, limit).filter(|time| *time <= limit.timestamp());
     same_day.or_else(|| on(limit.date().yesterday().ok()?, clock, limit))
 }
 
 /// Returns the first time after `start` at which a clock in its zone shows `clock`.
-fn first_after(clock: civil::Time, start: &Zoned) -> Option<Time> {
+fn first_after(clock: civil::Time, start: &ZonedDateTime) -> Option<Time> {
     let same_day = on(start.date(), clock, start).filter(|time| *time > start.timestamp());
     same_day.or_else(|| on(start.date().tomorrow().ok()?, clock, start))
 }
 
 /// Returns a time of day on a date, in the zone of `near`.
-fn on(date: civil::Date, clock: civil::Time, near: &Zoned) -> Option<Time> {
+fn on(date: civil::Date, clock: civil::Time, near: &ZonedDateTime) -> Option<Time> {
     near.time_zone().to_timestamp(date.to_datetime(clock)).ok()
 }
 
@@ -134,7 +134,7 @@ mod tests {
     fn times_of_day_are_local_across_a_change_of_the_offset() {
         let zone = TimeZone::posix("CET-1CEST,M3.5.0,M10.5.0/3").unwrap();
         let at = |text: &str| text.parse::<Time>().unwrap();
-        let now = at("2026-03-29T10:00:00Z").to_zoned(zone);
+        let now = at("2026-03-29T10:00:00Z").to_zoned_datetime(zone);
         let range = TimeRange::parse("23:00..04:00", &now).unwrap().unwrap();
         assert_eq!(range.since, Some(at("2026-03-28T22:00:00Z")));
         assert_eq!(range.until, Some(at("2026-03-29T02:00:00Z")));
@@ -143,7 +143,7 @@ mod tests {
     #[test]
     fn ranges_are_parsed_and_can_be_typed_as_they_are_shown() {
         let now: Time = "2026-01-02T15:00:00Z".parse().unwrap();
-        let now = &now.to_zoned(TimeZone::UTC);
+        let now = &now.to_zoned_datetime(TimeZone::UTC);
         let parse = |text: &str| TimeRange::parse(text, now);
         for (typed, shown) in [
             ("15m", "14:45:00"),

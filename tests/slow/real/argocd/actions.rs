@@ -414,7 +414,7 @@ async fn a_sync_that_loses_a_race_is_repeated_or_says_so(user: &mut User<'_>) {
     }
     let app = TestApp::create(user.argo, "raced").await;
     let write_all_the_time = async |key: &str| {
-        for count in 0_u64.. {
+        for count in 0..u64::MAX {
             app.patch(json!({"metadata": {"annotations": {key: count.to_string()}}}))
                 .await;
         }
