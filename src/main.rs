@@ -6,5 +6,7 @@
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> std::process::ExitCode {
+    // Return freed memory at once. With the default delay, an idle console keeps up to 7 MiB more.
+    mimalloc::option_set(mimalloc::sys::mi_option_purge_delay, 0);
     redbutton::internal::main()
 }
