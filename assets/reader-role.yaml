@@ -39,6 +39,7 @@ rules:
   - {apiGroups: [config.openshift.io], resources: [clusterversions, clusteroperators], verbs: *read}
   - {apiGroups: [machineconfiguration.openshift.io], resources: [machineconfigpools], verbs: *read}
   - {apiGroups: [operators.coreos.com], resources: [subscriptions, installplans, clusterserviceversions, catalogsources, operatorgroups], verbs: *read}
+  - {apiGroups: [packages.operators.coreos.com], resources: [packagemanifests], verbs: [list]}
   - {apiGroups: [olm.operatorframework.io], resources: [clusterextensions, clustercatalogs], verbs: *read}
   - {apiGroups: [route.openshift.io], resources: [routes], verbs: *read}
   - {apiGroups: [build.openshift.io], resources: [builds], verbs: *read}
@@ -48,7 +49,7 @@ rules:
   - {apiGroups: [operator.openshift.io], resources: [ingresscontrollers], verbs: *read}
   - {apiGroups: [imageregistry.operator.openshift.io], resources: [configs], verbs: *read}
   # Argo CD and KubeVirt
-  - {apiGroups: [argoproj.io], resources: [applications, applicationsets, argocds, workflows, eventbus, eventsources, sensors], verbs: *read}
+  - {apiGroups: [argoproj.io], resources: [applications, applicationsets, appprojects, argocds, workflows, eventbus, eventsources, sensors], verbs: *read}
   - {apiGroups: [kubevirt.io], resources: [kubevirts, virtualmachines, virtualmachineinstances, virtualmachineinstancemigrations], verbs: *read}
   - {apiGroups: [instancetype.kubevirt.io], resources: [virtualmachineinstancetypes, virtualmachineclusterinstancetypes], verbs: *read}
   - {apiGroups: [snapshot.kubevirt.io], resources: [virtualmachinesnapshots, virtualmachinesnapshotcontents, virtualmachinerestores], verbs: *read}

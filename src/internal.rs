@@ -148,3 +148,7 @@ pub mod tui {
         App, Background, ContextSwitch, Event, Job, Keymap, StartMode, Theme, apply, masked_view,
     };
 }
+
+pub mod yaml {
+    pub use crate::yaml::{ReadError, manifests};
+}

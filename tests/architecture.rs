@@ -37,7 +37,7 @@ const LAYERS: &[(&str, &str)] = &[
     ("context",       "domain config inventory sources gate output file_error"),
     ("stores",        "domain config inventory sources insight journal gate output context file_error text_file"),
     ("snapshot",      "domain config inventory sources insight gitops output context stores text_file"),
-    ("check",         "domain inventory sources insight gitops gate output context stores snapshot file_error text_file"),
+    ("check",         "domain config inventory sources insight gitops gate output context stores snapshot file_error text_file"),
     ("fix",           "domain config inventory sources insight gitops gate context snapshot check"),
     ("new",           "domain config inventory insight gitops gate context file_error text_file"),
     ("investigation", "domain inventory sources insight gitops context stores snapshot fix"),

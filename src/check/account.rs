@@ -1,17 +1,22 @@
-//! Accounts for every changed file and every fate. Only that account can call a push green.
+//! Accounts for every changed file, every changed object and every fate. Only that account can call a push
+//! or an Application green.
+
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::report::CheckReport;
 use crate::{
-    check::rules::{CheckKind, Severity, Syncs},
+    check::rules::{CheckKind, ObjectResult, Severity, Syncs},
     domain::{fate::Fate, join_truncated, label},
     gitops::comparison::{Destination, IfUnfollowed, Presence, RepoDiff},
+    insight::admission::Admission,
 };
 
 /// The most files or objects that one line names.
 const MAX_NAMES: usize = 5;
 
-/// The proof that every changed file was rendered or is no manifest, that every fate is known, and that
-/// nothing fails or stays OutOfSync. Its field is private, so only [`close`] can make one.
+/// The proof that every changed file was rendered or is no manifest, that each changed object has passed a
+/// check, that every fate is known, and that nothing fails or stays OutOfSync. Its field is private, so
+/// only [`close`] can make one.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Green(());
 
@@ -23,13 +28,46 @@ impl Green {
 
 /// Names what the report does not cover yet, and gives the verdict. Nothing may be added to it afterwards.
 pub(super) fn close(report: &mut CheckReport, diff: &RepoDiff, syncs: &Syncs) {
-    report.not_checked.extend(unaccounted_files(diff));
-    report.not_checked.extend(unknown_fates(diff, syncs));
+    for gap in unaccounted_files(diff) {
+        report.add_gap(gap);
+    }
+    add_unknown_fates(report, diff, syncs);
     let has_objection = report
         .findings
         .iter()
         .any(|finding| finding.severity > Severity::Note || finding.check == CheckKind::Pruning);
-    report.green = (report.not_checked.is_empty() && !has_objection).then_some(Green(()));
+    let proof = (!has_objection).then_some(Green(()));
+    for app in &mut report.applications {
+        let mut gaps = report.not_checked.iter().chain(&report.suppressed);
+        let affected = Vec::from_iter(with_changed_children(diff, app.index));
+        let is_open = gaps.any(|gap| affected.iter().any(|at| gap.concerns(*at)));
+        app.green = proof.filter(|_| !is_open);
+    }
+    report.green = proof.filter(|_| report.not_checked.is_empty());
+}
+
+/// Returns the position of an Application, and those of the Applications that it changes.
+fn with_changed_children(diff: &RepoDiff, index: usize) -> impl Iterator<Item = usize> {
+    (0..diff.apps.len()).filter(move |at| {
+        let app = &diff.apps[*at];
+        *at == index || app.parent == Some(index) && app.old != app.new
+    })
+}
+
+/// Returns a gap for each changed object that neither the server nor, without one, its type has judged.
+pub(super) fn unjudged(results: &[ObjectResult], syncs: &Syncs) -> Vec<ObjectResult> {
+    let is_verdict = |result: &&ObjectResult| match result.outcome {
+        Admission::Passed(_) => matches!(result.check, CheckKind::DryRun | CheckKind::Validation),
+        Admission::Open(_) => result.is_gap,
+        Admission::Refused(_) => true,
+    };
+    let verdicts = results.iter().filter(is_verdict);
+    let judged = BTreeSet::from_iter(verdicts.map(|result| (result.sync, &result.object)));
+    syncs
+        .changed()
+        .filter(|change| !judged.contains(&(change.index, &change.object())))
+        .map(|change| change.not_checked(CheckKind::DryRun, "no check has judged it"))
+        .collect()
 }
 
 fn unaccounted_files(diff: &RepoDiff) -> Vec<String> {
@@ -66,35 +104,29 @@ fn unaccounted_files(diff: &RepoDiff) -> Vec<String> {
 }
 
 /// The gap of an Application that was not rendered whole already explains the fates of its objects.
-fn unknown_fates(diff: &RepoDiff, syncs: &Syncs) -> Vec<String> {
-    let mut gaps = Vec::new();
-    for (app, sync) in diff.apps.iter().zip(&syncs.all) {
-        if !sync.is_exact || app.has_unknown_change {
-            continue;
-        }
-        let unknown = sync
+fn add_unknown_fates(report: &mut CheckReport, diff: &RepoDiff, syncs: &Syncs) {
+    for (at, (app, sync)) in diff.apps.iter().zip(&syncs.all).enumerate() {
+        let is_explained = !sync.is_exact || app.has_unknown_change;
+        let mut by_reason = BTreeMap::<&str, Vec<String>>::new();
+        for (object, _) in sync
             .fates
             .iter()
-            .filter(|(_, fate)| **fate == Fate::Unknown);
-        let (declared, undeclared): (Vec<_>, Vec<_>) = unknown
-            .map(|(object, _)| object)
-            .partition(|object| app.had_rendered(object));
-        for (objects, reason) in [
-            (
-                declared,
-                "only Argo CD 3.4 and later read Prune and Delete from an Application, and its version is not known",
-            ),
-            (undeclared, "Argo CD lists more than the checkout renders"),
-        ] {
-            if !objects.is_empty() {
-                let names: Vec<String> = objects.into_iter().map(label).collect();
-                gaps.push(format!(
-                    "whether {} deletes {} is not known: {reason}",
-                    app.name(),
-                    join_truncated(&names, MAX_NAMES)
-                ));
-            }
+            .filter(|(_, fate)| **fate == Fate::Unknown)
+        {
+            let reason = match sync.doubts.get(object) {
+                Some(reason) => reason,
+                None if is_explained => continue,
+                None => "Argo CD lists more than the checkout renders",
+            };
+            by_reason.entry(reason).or_default().push(label(object));
+        }
+        for (reason, names) in by_reason {
+            let names = join_truncated(&names, MAX_NAMES);
+            let gap = format!(
+                "whether {} deletes {names} is not known: {reason}",
+                app.name()
+            );
+            report.add_gap_of([at], gap);
         }
     }
-    gaps
 }

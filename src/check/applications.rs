@@ -1,25 +1,30 @@
-//! Reads the cluster's Applications, and has them rendered.
+//! Reads the cluster's Applications, has them rendered, and judges those that change.
 
 use std::collections::BTreeSet;
 
+use serde_json::{Value, json};
 use tokio::task::spawn_blocking;
 
 use super::{CheckError, Checker};
 use crate::{
-    domain::{Object, ObjectRef},
+    check::rules::{Changed, ObjectResult, Syncs, applications},
+    domain::{Object, ObjectRef, fate::AppSync},
     gate::git::app_set_of,
     gitops::{
         Checkout, Checkouts,
-        comparison::{AppScope, RepoDiff, Revisions},
-        same_repository,
+        comparison::{AppDiff, AppScope, Presence, RepoDiff, Revisions},
+        same_repository, without_credentials,
     },
     snapshot::manifests::whole::readable,
 };
 
 impl Checker {
     /// Argo CD may know the repository by another URL. Adds those of the Applications that it has compared
-    /// with a commit of this checkout.
-    pub(super) fn add_aliases(&self, revisions: &mut Revisions) {
+    /// with a commit of this checkout. Returns one of them if no Application names the remote itself.
+    pub(super) fn add_aliases(&self, revisions: &mut Revisions) -> Option<String> {
+        let mut sources = self.inventory.apps.iter().flat_map(|app| &app.sources);
+        let is_named = sources.any(|source| revisions.branch.is_in(&source.repo));
+        let own = revisions.branch.urls.len();
         let compared = self.inventory.apps.iter().flat_map(|app| {
             app.sources
                 .iter()
@@ -39,6 +44,74 @@ impl Checker {
                 revisions.branch.urls.push(url.into());
             }
         }
+        let alias = revisions.branch.urls.get(own).filter(|_| !is_named);
+        alias.map(|url| without_credentials(url))
+    }
+
+    /// Judges each new or changed Application by itself. One that an ApplicationSet generates is in no sync,
+    /// and so gets its dry run here.
+    pub(super) async fn examine_applications(
+        &self,
+        diff: &RepoDiff,
+        syncs: &Syncs,
+    ) -> Vec<ObjectResult> {
+        let earlier = diff.apps.iter().map(|app| &app.old);
+        let others: Vec<&Value> = earlier.filter(|old| !old.is_null()).collect();
+        let mut results = Vec::new();
+        for (index, (app, sync)) in diff.apps.iter().zip(&syncs.all).enumerate() {
+            let is_deployed = matches!(app.presence, Presence::Live | Presence::Declared);
+            if sync.app.is_null() || app.is_set() || !is_deployed || app.unexpanded().is_some() {
+                continue;
+            }
+            let change = Changed {
+                index,
+                sync,
+                before: &app.old,
+                after: app.manifest(),
+            };
+            results.extend(applications::examine(
+                change,
+                &others,
+                syncs,
+                self.has_server(),
+            ));
+            let set = app.parent.filter(|parent| diff.apps[*parent].is_set());
+            if let Some(set) = set.filter(|_| app.is_redefined() && !app.new.is_null()) {
+                results.extend(self.validate_generated(set, app, syncs).await);
+            }
+        }
+        results
+    }
+
+    async fn validate_generated(
+        &self,
+        set: usize,
+        app: &AppDiff,
+        syncs: &Syncs,
+    ) -> Vec<ObjectResult> {
+        let as_written = |manifest: &Value| {
+            let metadata = ["name", "namespace", "labels", "annotations"].into_iter();
+            let metadata =
+                metadata.filter_map(|key| Some((key, manifest["metadata"].get(key)?.clone())));
+            json!({"apiVersion": app.new["apiVersion"], "kind": "Application", "metadata": Value::from_iter(metadata), "spec": manifest["spec"]})
+        };
+        let sync = AppSync {
+            is_here: !self.has_cluster || app.presence == Presence::Live,
+            is_exact: true,
+            ..AppSync::default()
+        };
+        let before = if app.old.is_null() {
+            Value::Null
+        } else {
+            as_written(&app.old)
+        };
+        let change = Changed {
+            index: set,
+            sync: &sync,
+            before: &before,
+            after: &as_written(&app.new),
+        };
+        self.validate(change, syncs).await
     }
 
     /// Renders what a change reaches. Also returns the Applications and sets that may follow the branch and were not read.
@@ -97,6 +170,7 @@ impl Checker {
                 .unwrap_or_default()
                 .trim_start_matches('v')
                 .into(),
+            argocd_version: self.oldest_version(),
             ..self.checkouts.clone()
         }
     }

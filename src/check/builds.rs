@@ -1,42 +1,23 @@
 //! The findings about an Application itself, and about the build of its manifests.
 
-use serde_json::Value;
-
 use super::{Checker, report::CheckReport};
 use crate::{
     check::rules::{CheckKind, Severity},
     domain::{
-        BeforeAfter, ObjectRef, Side,
+        BeforeAfter, Side,
         declared::manifest::{namespace, object_of},
         distinct,
         edit::FieldPath,
-        fate::{AppSync, Fate, SyncPolicy},
-        json::text,
+        fate::{AppSync, Fate},
     },
     gitops::{
         Build, BuildOption, Defect,
         comparison::{AppDiff, BuildError, Presence, RepoDiff},
     },
-    snapshot::manifests::whole::readable,
     text::shell_word,
 };
 
 impl Checker {
-    /// Reads the data of a ConfigMap of the Argo CD that has an Application.
-    pub(super) async fn argocd_settings(&self, app: &Value, name: &str) -> Option<Value> {
-        let object = ObjectRef::new(
-            "ConfigMap",
-            app["status"]["controllerNamespace"]
-                .as_str()
-                .unwrap_or(namespace(app)),
-            name,
-        );
-        let reader = self.reader.as_ref();
-        let mut found = readable(&self.ctx, reader, &self.inventory, vec![object]).await;
-        let (_, mut manifest) = found.pop_first()?;
-        Some(manifest["data"].take())
-    }
-
     /// Turns each build that needs an option which Argo CD lacks into a failure.
     pub(super) async fn apply_build_options(&self, diff: &mut RepoDiff, report: &mut CheckReport) {
         for at in 0..diff.apps.len() {
@@ -62,30 +43,21 @@ impl Checker {
             if needs.is_empty() {
                 continue;
             }
-            let settings = self.argocd_settings(&app.new, "argocd-cm").await;
+            let argocd = Box::pin(self.instances(diff)).await.of(&app.new);
+            let settings = Some(&argocd.settings).filter(|settings| settings.is_whole);
             let object = object_of(&app.new);
             for (option, mut defect) in needs {
-                let (reason, is_certain) =
-                    match &settings {
-                        _ if diff.sets_option(option, settings.is_some()) => continue,
-                        Some(settings)
-                            if settings.as_object().into_iter().flatten().any(
-                                |(key, options)| {
-                                    key.starts_with("kustomize.buildOptions")
-                                        && option.is_in(text(options))
-                                },
-                            ) =>
-                        {
-                            continue;
-                        }
-                        Some(_) => ("Argo CD's kustomize.buildOptions lack", true),
-                        None if diff.used_option(option) => continue,
-                        // A chart is added on purpose, while a path is often a mistake.
-                        None => (
-                            "nothing in the checkout gives Argo CD",
-                            option == BuildOption::OutsideFiles,
-                        ),
-                    };
+                let (reason, is_certain) = match &settings {
+                    _ if diff.sets_option(option, settings.is_some()) => continue,
+                    Some(settings) if option.is_set_in(settings) => continue,
+                    Some(_) => ("Argo CD's kustomize.buildOptions lack", self.has_cluster),
+                    None if diff.used_option(option) => continue,
+                    // A chart is added on purpose, while a path is often a mistake.
+                    None => (
+                        "nothing in the checkout gives Argo CD",
+                        option == BuildOption::OutsideFiles,
+                    ),
+                };
                 defect.message = format!("{}, and {reason} {}", defect.message, option.flag());
                 if is_certain && let Some(builds) = diff.apps[at].builds.as_mut() {
                     builds.after = Err(BuildError::Fails(defect));
@@ -147,9 +119,14 @@ pub(super) fn describe(diff: &RepoDiff, at: usize, report: &mut CheckReport) {
                     )
                 })
                 .unwrap_or_default();
-            add(
+            let severity = if diff.is_set_apart(app) {
+                Severity::Note
+            } else {
                 // The folder of an Application that nothing lists may be retired with it.
-                Severity::critical_if(app.presence != Presence::Unlisted || !file.is_empty()),
+                Severity::critical_if(app.presence != Presence::Unlisted || !file.is_empty())
+            };
+            add(
+                severity,
                 place,
                 format!("{name} does not build: {message}{hint}"),
             );
@@ -186,7 +163,7 @@ pub(super) fn describe(diff: &RepoDiff, at: usize, report: &mut CheckReport) {
                 add(
                     Severity::Warning,
                     Some((file.clone(), *line)),
-                    format!("Argo CD skips this file: {message}"),
+                    message.clone(),
                 );
             }
             for file in diff.unlisted_files(app) {
@@ -200,10 +177,55 @@ pub(super) fn describe(diff: &RepoDiff, at: usize, report: &mut CheckReport) {
             }
         }
     }
-    report
-        .not_checked
-        .extend(gap.map(|gap| format!("{} {name} {gap}", object_of(app.manifest()).kind)));
+    if let Some(gap) = gap {
+        let kind = object_of(app.manifest()).kind;
+        report.add_standing_gap(at, name, format!("{kind} {name} {gap}"));
+    }
     misplaced(diff, at, report);
+    failing_set(diff, at, report);
+}
+
+/// Reports the Applications to which an ApplicationSet gives one name, and one that it leaves without its path.
+fn failing_set(diff: &RepoDiff, at: usize, report: &mut CheckReport) {
+    let app = &diff.apps[at];
+    let mut add = |severity, set: usize, field: &[&str], message: String| {
+        let place = diff.locate_app(set, &FieldPath::of(field));
+        report.add(
+            (CheckKind::Validation, severity),
+            object_of(app.manifest()),
+            place,
+            &message,
+        );
+    };
+    for name in app.repeated_names(Side::After) {
+        let is_new = !app.repeated_names(Side::Before).contains(&name);
+        let message = format!(
+            "ApplicationSet {} generates several Applications named {name}, so it fails, and updates none of them",
+            app.name()
+        );
+        add(
+            Severity::critical_if(is_new),
+            at,
+            &["spec", "template", "metadata", "name"],
+            message,
+        );
+    }
+    if let Some(set) = app.parent.filter(|parent| diff.apps[*parent].is_set())
+        && app.new.is_null()
+        && !app.is_deleted
+    {
+        let message = format!(
+            "ApplicationSet {} does not delete Application {}, which then fails because its path does not exist. Delete it by hand",
+            diff.apps[set].name(),
+            app.name()
+        );
+        add(
+            Severity::Warning,
+            set,
+            &["spec", "syncPolicy", "applicationsSync"],
+            message,
+        );
+    }
 }
 
 /// Whether the fate of every object that an Application has is known.
@@ -215,7 +237,10 @@ pub(super) fn is_known(app: &AppDiff, sync: &AppSync) -> bool {
 
 /// Says what the builds of an Application leave open.
 fn gap_of(app: &AppDiff, after: &Build) -> Option<String> {
-    if let Some(reason) = &after.approximation {
+    // A source that was not rendered is no news while the change cannot reach it.
+    if let Some(reason) = &after.approximation
+        && (after.is_approximate || !app.hides_no_change() || app.is_redefined())
+    {
         let extent = if after.objects.is_empty() {
             "not checked"
         } else {
@@ -233,7 +258,8 @@ fn gap_of(app: &AppDiff, after: &Build) -> Option<String> {
     }
     // Without a cluster, only the last manifests tell what runs.
     if app.presence == Presence::Live
-        || !(app.is_deleted || app.policies().iter().any(SyncPolicy::prunes))
+        || !app.prunes()
+        || app.hides_no_change() && !app.is_redefined()
     {
         return None;
     }

@@ -2,10 +2,10 @@
 
 use super::Checker;
 use crate::{
-    check::rules::{ObjectResult, Syncs, future, references, secrets},
+    check::rules::{ObjectResult, Syncs, dangling, future, references, secrets},
     domain::{
         BeforeAfter, Kind, LogBook, Lookup, ObjectRef, Text,
-        declared::manifest::{kind, namespace},
+        declared::manifest::{destination_namespace, kind, namespace, sync_option},
     },
     insight::{
         admission::{scc, template::pod_of},
@@ -18,7 +18,7 @@ use crate::{
     },
     stores::runbooks,
 };
-use serde_json::Value;
+use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
 /// The beginnings of the names of the ClusterRoles that Kubernetes and OpenShift bring.
@@ -44,6 +44,16 @@ fn namespaces(syncs: &Syncs) -> BTreeSet<Text> {
         .filter(|changed| changed.sync.is_here)
         .map(|changed| namespace(changed.manifest()).into())
         .collect()
+}
+
+/// Returns the Namespace that an Application makes with `managedNamespaceMetadata`.
+pub(super) fn managed_namespace(app: &Value) -> Option<Value> {
+    let mut metadata = app["spec"]["syncPolicy"]["managedNamespaceMetadata"].clone();
+    if !metadata.is_object() || sync_option(app, &Value::Null, "CreateNamespace") != "true" {
+        return None;
+    }
+    metadata["name"] = destination_namespace(app).into();
+    Some(json!({"apiVersion": "v1", "kind": "Namespace", "metadata": metadata}))
 }
 
 fn lay_over(inventory: &mut Inventory, manifests: &[&Value]) {
@@ -73,6 +83,7 @@ impl Checker {
     /// Returns the cluster with the manifests from before the change, and with those after it.
     pub(super) async fn versions(&self, syncs: &Syncs) -> BeforeAfter<Inventory> {
         let mut before = self.with_references(syncs).await;
+        self.look_up_targets(syncs, &mut before).await;
         // Their controller has yet to follow the new pods and selectors.
         for namespace in namespaces(syncs)
             .iter()
@@ -99,6 +110,11 @@ impl Checker {
                     .chain(here.clone().flat_map(|sync| sync.before.values())),
             ),
         );
+        let managed: Vec<Value> = here
+            .clone()
+            .filter_map(|sync| managed_namespace(&sync.app))
+            .collect();
+        lay_over(&mut after, &Vec::from_iter(&managed));
         lay_over(
             &mut after,
             &Vec::from_iter(others.chain(here.flat_map(|sync| sync.after.values()))),
@@ -199,6 +215,32 @@ impl Checker {
             inventory.details_mut().put(key, answer);
         }
         inventory
+    }
+
+    /// Finds out whether the objects exist that `dangling` follows, of which the inventory lacks most kinds.
+    async fn look_up_targets(&self, syncs: &Syncs, inventory: &mut Inventory) {
+        let changed = syncs
+            .changed()
+            .filter(|change| change.sync.is_here && !change.sync.is_live);
+        let mut targets =
+            BTreeSet::from_iter(changed.flat_map(|change| dangling::referenced(change.after)));
+        targets.retain(|target| matches!(inventory.exists(target), Lookup::NotRead(_)));
+        for target in targets {
+            let answer = match &self.reader {
+                Some(reader) => reader.uid(&target).await.ok().map(|uid| uid.is_some()),
+                None => (!self.has_cluster).then_some(false),
+            };
+            if let Some(exists) = answer {
+                inventory.set_checked(
+                    target,
+                    if exists {
+                        Lookup::Found(())
+                    } else {
+                        Lookup::Absent
+                    },
+                );
+            }
+        }
     }
 
     /// Returns whether a change ends a cause, if the objects alone show that cause.

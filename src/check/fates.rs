@@ -7,10 +7,11 @@ use serde_json::Value;
 
 use super::{
     Checker,
+    argocd::installation::Instances,
     live::{Listed, listed},
 };
 use crate::{
-    check::rules::Syncs,
+    check::rules::{Syncs, no_effect},
     domain::{
         BeforeAfter, Lookup, ObjectRef, Side,
         declared::manifest::{destination_cluster, kind, object_of},
@@ -21,10 +22,9 @@ use crate::{
         json::{items, name},
     },
     gitops::{
-        Build,
+        Build, PluginTool,
         comparison::{AppDiff, Presence, RepoDiff},
     },
-    insight::argocd_version::is_recent_argocd,
 };
 
 /// Kinds without a namespace that neither their name nor, without a cluster, discovery gives away.
@@ -36,6 +36,8 @@ const CLUSTER_SCOPED: [&str; 6] = [
     "SecurityContextConstraints",
     "ValidatingWebhookConfiguration",
 ];
+
+const UNKNOWN_VERSION: &str = "Argo CD 3.1 and 3.4 read its sync options differently, and the version of this one is not known";
 
 type Manifests = BTreeMap<ObjectRef, Value>;
 
@@ -56,6 +58,8 @@ struct ObjectEvidence<'a> {
     dropped: BTreeSet<ObjectRef>,
     /// With the manifests that are skipped.
     next: Manifests,
+    /// Without a cluster, the last manifests of the objects that it takes over from another Application.
+    inherited: Manifests,
     listed: BTreeMap<ObjectRef, Listed>,
     /// Only the objects that differ were read.
     live: BTreeMap<ObjectRef, Lookup<Value>>,
@@ -116,7 +120,11 @@ impl ObjectEvidence<'_> {
         match self.live.get(object) {
             Some(Lookup::Found(_)) => true,
             Some(Lookup::Absent) => listed.is_some_and(Listed::exists),
-            Some(Lookup::NotRead(_)) | None => listed.is_some() || self.last.contains_key(object),
+            Some(Lookup::NotRead(_)) | None => {
+                listed.is_some()
+                    || self.last.contains_key(object)
+                    || self.inherited.contains_key(object)
+            }
         }
     }
 
@@ -141,8 +149,9 @@ impl ObjectEvidence<'_> {
 impl Checker {
     /// Returns one sync for each Application, in their order. That of one which syncs nothing is empty.
     pub(crate) async fn syncs_of(&self, diff: &RepoDiff) -> Syncs {
+        let instances = Box::pin(self.instances(diff)).await;
         let syncs: Vec<_> = (0..diff.apps.len())
-            .map(|at| self.sync_of(diff, at))
+            .map(|at| self.sync_of(diff, at, &instances))
             .collect();
         let all: Vec<AppSync> = join_all(syncs)
             .await
@@ -150,14 +159,17 @@ impl Checker {
             .map(Option::unwrap_or_default)
             .collect();
         let mut others = Vec::new();
+        let mut opaque_namespaces = BTreeSet::new();
         if !self.has_cluster && all.iter().any(|sync| sync.before != sync.after) {
             others = diff.other_objects();
             others.retain(|(app, _)| destination_cluster(&diff.apps[*app].new).is_empty());
+            opaque_namespaces = diff.opaque_namespaces();
         }
         let is_partial =
             |app: &AppDiff| app.builds.is_some() && !app.is_fully_rendered(Side::After);
         Syncs {
             all,
+            opaque_namespaces,
             others: others
                 .into_iter()
                 .map(|(app, object)| (diff.apps[app].name().into(), self.scoped(object)))
@@ -166,7 +178,7 @@ impl Checker {
         }
     }
 
-    async fn sync_of(&self, diff: &RepoDiff, at: usize) -> Option<AppSync> {
+    async fn sync_of(&self, diff: &RepoDiff, at: usize, instances: &Instances) -> Option<AppSync> {
         let app = &diff.apps[at];
         let BeforeAfter { before, after } = app.builds.as_ref()?;
         if app.is_set() {
@@ -178,10 +190,12 @@ impl Checker {
         let is_deployed = matches!(app.presence, Presence::Live | Presence::Declared);
         let mut sync = AppSync {
             app: app.manifest().clone(),
+            argocd: instances.of(app.manifest()),
+            has_chart: app.uses(PluginTool::Helm),
+            is_read: self.has_cluster && app.presence == Presence::Live,
             after: self.by_name(after.iter().flat_map(|build| &build.objects)),
             is_automatic: is_deployed && app.is_automatic(),
-            prunes: is_deployed
-                && (app.is_deleted || app.policies().iter().any(SyncPolicy::prunes)),
+            prunes: is_deployed && app.prunes(),
             is_here: destination_cluster(app.manifest()).is_empty()
                 && if self.has_cluster {
                     app.presence == Presence::Live
@@ -201,6 +215,7 @@ impl Checker {
             last: before.as_ref().map(with_skipped).unwrap_or_default(),
             dropped: BTreeSet::new(),
             next: after.as_ref().map(with_skipped).unwrap_or_default(),
+            inherited: Manifests::new(),
             listed: if app.presence == Presence::Live {
                 listed(&app.old)
             } else {
@@ -215,23 +230,50 @@ impl Checker {
                 .entry(object_of(&pvc.manifest))
                 .or_insert_with(|| pvc.manifest.clone());
         }
+        drop_excluded(&mut sync, &mut evidence);
+        if !self.has_cluster && is_deployed {
+            evidence.inherited = self.inherited(diff, &evidence);
+        }
         if self.has_cluster && sync.is_here && !self.is_elsewhere(&app.old, &evidence.listed) {
             let mut objects = evidence.objects();
-            objects.retain(|object, _| app.is_deleted || evidence.in_git(object) != InGit::Same);
+            objects.retain(|object, _| {
+                app.is_deleted || app.may_be_deleted || evidence.in_git(object) != InGit::Same
+            });
             evidence.live = self.live_objects(objects.into_values().collect()).await;
         }
-        self.add_fates(&mut sync, &evidence);
+        add_ignored(&mut sync, &evidence);
+        let policies = app.policies(sync.argocd.version);
+        self.add_fates(&mut sync, &evidence, &policies);
+        self.add_tracked(&mut sync, &policies, app.old.is_null());
         Some(sync)
     }
 
-    fn add_fates(&self, sync: &mut AppSync, evidence: &ObjectEvidence<'_>) {
+    fn inherited(&self, diff: &RepoDiff, evidence: &ObjectEvidence<'_>) -> Manifests {
+        let is_new = |object: &ObjectRef| {
+            evidence.next.contains_key(object) && !evidence.last.contains_key(object)
+        };
+        if !evidence.next.keys().any(is_new) {
+            return Manifests::new();
+        }
+        let cluster = destination_cluster(&evidence.app.new);
+        let neighbours = diff.apps.iter().filter(|other| {
+            other.presence == Presence::Declared && destination_cluster(&other.old) == cluster
+        });
+        let builds = neighbours.filter_map(|other| other.build(Side::Before));
+        let mut all = self.by_name(builds.flat_map(|build| &build.objects));
+        all.retain(|object, _| is_new(object));
+        all
+    }
+
+    fn add_fates(
+        &self,
+        sync: &mut AppSync,
+        evidence: &ObjectEvidence<'_>,
+        policies: &[SyncPolicy],
+    ) {
         let app = evidence.app;
-        let policies = app
-            .policies()
-            .into_iter()
-            .map(|policy| policy.on_argocd(|| is_recent_argocd(&self.inventory)));
-        let policies: Vec<SyncPolicy> = policies.collect();
         let mut starts_sync = app.is_deleted || !sync.is_automatic;
+        let mut may_be_idle = !starts_sync;
         for (object, manifest) in evidence.objects() {
             let last = evidence.last.get(object);
             let found = evidence.found(object);
@@ -245,7 +287,12 @@ impl Checker {
             } else {
                 None
             };
-            let running = found.or(known.as_ref()).or(last).unwrap_or(manifest);
+            let inherited = evidence.inherited.get(object);
+            let running = found
+                .or(known.as_ref())
+                .or(last)
+                .or(inherited)
+                .unwrap_or(manifest);
             let live = exists.then(|| ObjectOptions::from_manifest(running));
             let next = ObjectOptions::from_manifest(evidence.next.get(object).unwrap_or(running));
             let desired = match in_git {
@@ -257,17 +304,33 @@ impl Checker {
             // Argo CD does not compare hooks, and without pruning it leaves extra objects alone.
             let is_compared = live.as_ref().unwrap_or(&next).role == Role::Resource
                 || next.role == Role::Resource;
-            starts_sync |= match in_git {
-                InGit::Changed => is_compared && !evidence.matches_cluster(object),
+            let ignored = sync.ignored.get(object).filter(|ignored| ignored.is_whole);
+            let may_differ = match in_git {
+                InGit::Changed => {
+                    is_compared
+                        && !evidence.matches_cluster(object)
+                        && ignored.is_none_or(|ignored| !ignored.doubtful.is_empty())
+                }
                 InGit::Unknown => is_compared,
                 InGit::Removed => exists && sync.prunes,
                 InGit::Same => false,
             };
-            sync.fates.insert(
-                object.clone(),
-                fate_under(&policies, live.as_ref(), desired),
-            );
-            if last.is_some() || !evidence.next.contains_key(object) {
+            starts_sync |= may_differ;
+            may_be_idle &= !may_differ || ignored.is_some();
+            let mut fate = fate_under(policies, live.as_ref(), desired);
+            if fate == Fate::Unknown && in_git != InGit::Unknown {
+                sync.doubts.insert(object.clone(), UNKNOWN_VERSION);
+            }
+            if app.may_be_deleted
+                && fate_under(&[SyncPolicy::deletion(&app.old)], live.as_ref(), desired)
+                    .may_delete()
+            {
+                fate = Fate::Unknown;
+                sync.doubts.insert(object.clone(), UNKNOWN_VERSION);
+            }
+            sync.fates.insert(object.clone(), fate);
+            let is_lost_on_arrival = inherited.is_some() && fate.may_delete();
+            if last.is_some() || is_lost_on_arrival || !evidence.next.contains_key(object) {
                 sync.before
                     .insert(object.clone(), last.unwrap_or(running).clone());
             } else if let Some(live) = found
@@ -284,13 +347,14 @@ impl Checker {
                 sync.absent.insert(object.clone());
             }
         }
-        if !starts_sync {
-            for fate in sync
-                .fates
-                .values_mut()
-                .filter(|fate| matches!(fate, Fate::Recreated(_)))
-            {
-                *fate = Fate::Left(LeftBecause::Unchanged);
+        sync.is_idle = may_be_idle;
+        if !starts_sync && !app.may_be_deleted {
+            for (object, fate) in &mut sync.fates {
+                let may_be_replaced =
+                    sync.after.contains_key(object) && sync.doubts.remove(object).is_some();
+                if may_be_replaced || matches!(fate, Fate::Recreated(_)) {
+                    *fate = Fate::Left(LeftBecause::Unchanged);
+                }
             }
         }
     }
@@ -322,6 +386,42 @@ impl Checker {
     }
 }
 
+/// Takes out the manifests that Argo CD neither applies nor prunes.
+fn drop_excluded(sync: &mut AppSync, evidence: &mut ObjectEvidence<'_>) {
+    let manifests = evidence.last.iter().chain(&evidence.next);
+    let excluded: BTreeSet<ObjectRef> = manifests
+        .filter(|(_, manifest)| no_effect::is_excluded(sync, manifest) == Some(true))
+        .map(|(object, _)| object.clone())
+        .collect();
+    for object in excluded {
+        let last = evidence.last.remove(&object);
+        evidence.next.remove(&object);
+        if let Some(manifest) = sync.after.remove(&object)
+            && last.as_ref() != Some(&manifest)
+        {
+            sync.excluded.insert(object, manifest);
+        }
+    }
+}
+
+/// Finds the changed fields that Argo CD ignores in the objects that exist.
+fn add_ignored(sync: &mut AppSync, evidence: &ObjectEvidence<'_>) {
+    for (object, last) in &evidence.last {
+        let live = evidence.found(object).unwrap_or_default();
+        if let Some(next) = sync.after.get(object).filter(|next| *next != last)
+            && evidence.exists(object)
+            && let Some(mut ignored) = no_effect::ignored_change(sync, [last, next], live)
+        {
+            ignored.is_whole &= !evidence.is_unsynced(object);
+            if no_effect::respects_ignored(&sync.app) {
+                let applied = no_effect::with_old_values(next, last, &ignored);
+                sync.after.insert(object.clone(), applied);
+            }
+            sync.ignored.insert(object.clone(), ignored);
+        }
+    }
+}
+
 /// Returns the fates of the Applications that an ApplicationSet deletes, or may.
 fn generated_sync(diff: &RepoDiff, at: usize) -> AppSync {
     let set = &diff.apps[at];
@@ -343,7 +443,11 @@ fn generated_sync(diff: &RepoDiff, at: usize) -> AppSync {
         };
         sync.fates.insert(
             object_of(&child.old),
-            fate_under(&set.policies(), Some(&ObjectOptions::default()), desired),
+            fate_under(
+                &set.policies(None),
+                Some(&ObjectOptions::default()),
+                desired,
+            ),
         );
     }
     sync

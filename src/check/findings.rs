@@ -3,20 +3,27 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use futures::FutureExt;
+use jiff::tz::TimeZone;
 use serde_json::Value;
 
 use super::{
-    CheckError, Checker, account, builds, offline, repairs::quote_as_written, report::CheckReport,
+    CheckError, Checker, account,
+    argocd::tools,
+    builds, offline,
+    repairs::quote_as_written,
+    report::{CheckReport, Gap},
     seals, summary,
 };
 use crate::{
-    check::rules::{Changed, CheckKind, ObjectResult, Severity, Syncs, losses, returning_pvc},
+    check::rules::{
+        Changed, CheckKind, ObjectResult, Severity, Syncs, losses, returning_pvc, types,
+    },
     domain::{
         Kind, ObjectRef,
-        declared::manifest::kind,
+        declared::manifest::{kind, object_of},
         edit::FieldPath,
         fate::{AppSync, Fate, Recreation},
-        join_truncated, label, redacted,
+        join_truncated, label,
     },
     gate::{OperationPlan, git::PushLosses},
     gitops::{
@@ -35,7 +42,7 @@ impl Checker {
         mut revisions: Revisions,
     ) -> Result<(CheckReport, OperationPlan), CheckError> {
         let leaks = self.leaks(&revisions).await?;
-        self.add_aliases(&mut revisions);
+        let alias = self.add_aliases(&mut revisions);
         if self.has_cluster
             && let Some(reason) = self.why_not_deployed(&revisions)
         {
@@ -48,6 +55,7 @@ impl Checker {
         let scope = if self.has_cluster {
             AppScope::Cluster
         } else {
+            self.recall_installations(&revisions);
             AppScope::Checkout
         };
         let (mut diff, unread) = self.compare(revisions, scope).await?;
@@ -55,25 +63,28 @@ impl Checker {
         report.add_patch(&diff);
         report.add_leaks(&leaks);
         report.new_policy_findings = self.new_policy_findings(&syncs);
-        let gaps = &mut report.not_checked;
-        gaps.splice(0..0, self.cluster_gap.clone());
-        gaps.extend(
-            unread
-                .iter()
-                .map(|app| format!("{} could not be read", label(app))),
-        );
+        report.assumed_repository = alias;
+        report
+            .not_checked
+            .splice(0..0, self.cluster_gap.clone().map(Gap::general));
+        for app in &unread {
+            report.add_gap(format!("{} could not be read", label(app)));
+        }
         if diff
             .apps
             .iter()
             .all(|app| app.presence == Presence::Directory)
         {
-            gaps.push("the checkout has no Argo CD Application".into());
+            report.add_gap("the checkout has no Argo CD Application".into());
         }
         let plan = if self.has_cluster {
-            gaps.extend(self.inventory.why_incomplete(Kind::App.as_str(), None));
+            let mut gaps = Vec::from_iter(self.inventory.why_incomplete(Kind::App.as_str(), None));
             if !report.applications.is_empty() {
                 gaps.extend(self.inventory.read_record().summary());
             }
+            report
+                .not_checked
+                .extend(gaps.into_iter().map(Gap::general));
             self.add_returning_pvcs(&diff, &syncs, &mut report);
             self.add_losses(&diff, &syncs, &mut report)
         } else {
@@ -82,8 +93,9 @@ impl Checker {
         account::close(&mut report, &diff, &syncs);
         report.lacks_cluster = self.cluster_gap.is_some();
         report.guard_held = self.last_guard.is_some();
-        report.could_reach_unchecked_pvcs = (report.offline || !report.not_checked.is_empty())
-            && offline::could_reach_pvcs(&diff, &syncs);
+        report.could_reach_unchecked_pvcs =
+            (report.offline || !report.not_checked.is_empty() || !report.suppressed.is_empty())
+                && offline::could_reach_pvcs(&diff, &syncs);
         Ok((report, plan))
     }
 
@@ -127,21 +139,38 @@ impl Checker {
         } else {
             name.clone()
         };
+        let today = self.ctx.now().to_zoned_datetime(TimeZone::UTC).date();
         let mut report = CheckReport {
             branch,
             destination: diff.destination.clone(),
             offline: !self.has_server(),
+            suppressions: self
+                .ctx
+                .config
+                .check
+                .suppress
+                .iter()
+                .filter(|one| today <= one.until.0)
+                .cloned()
+                .collect(),
             ..CheckReport::default()
         };
         self.apply_build_options(diff, &mut report).await;
         let syncs = self.syncs_of(diff).await;
         let mut results = self.examine(&syncs).await;
         self.add_remaining(&mut results, diff, &syncs).boxed().await;
+        results.extend(account::unjudged(&results, &syncs));
+        results.extend(self.examine_applications(diff, &syncs).boxed().await);
         quote_as_written(&mut results, diff);
         results.extend(seals::examine(diff, &syncs, &self.inventory));
         results.extend(losses::held_back(&syncs));
         add_results(&results, diff, &mut report);
         (0..diff.apps.len()).for_each(|at| builds::describe(diff, at, &mut report));
+        tools::compare_versions(diff, &syncs, &mut report);
+        report.untyped = syncs
+            .changed()
+            .filter(|change| !types::has_type(change.after))
+            .count();
         report.applications = summary::summaries(diff, &syncs);
         (report, syncs)
     }
@@ -161,10 +190,10 @@ impl Checker {
         } = PushLosses::plan(&apps, &self.inventory, &self.ctx.profile, self.ctx.now());
         let at_risk = at_risk.iter().map(|(app, pvcs)| {
             let names: Vec<String> = pvcs.iter().map(|pvc| format!("PVC {pvc}")).collect();
-            format!(
+            Gap::general(format!(
                 "Argo CD may delete {} of {app}, which is neither kept nor backed up",
                 names.join(", ")
-            )
+            ))
         });
         report.not_checked.splice(0..0, at_risk);
         for (object, is_unsaved, mut message) in known {
@@ -185,9 +214,7 @@ impl Checker {
                 .filter(|cause| cause.object() == object)
                 .map(Changed::fate);
             if fate == Some(Fate::Unknown) && object.kind == Kind::Claim.as_str() {
-                report
-                    .not_checked
-                    .push(format!("Argo CD may delete PVC {}", object.key));
+                report.add_gap(format!("Argo CD may delete PVC {}", object.key));
                 continue;
             }
             if fate == Some(Fate::Recreated(Recreation::Replaced)) {
@@ -241,12 +268,17 @@ pub(super) fn locate(
     app: usize,
     (object, field): &(ObjectRef, FieldPath),
 ) -> Option<(String, usize)> {
+    let is_app = diff
+        .apps
+        .get(app)
+        .is_some_and(|app| object_of(app.manifest()) == *object);
     diff.locate(app, object, field)
+        .or_else(|| is_app.then(|| diff.locate_app(app, field))?)
         .or_else(|| diff.locate_app(app, &FieldPath::of(&["spec", "source"])))
 }
 
 pub(super) fn add_results(results: &[ObjectResult], diff: &RepoDiff, report: &mut CheckReport) {
-    let mut gaps: BTreeMap<(&str, &str), Vec<String>> = BTreeMap::new();
+    let mut gaps: BTreeMap<(&str, &str), Vec<&ObjectResult>> = BTreeMap::new();
     for result in results {
         report
             .repairable
@@ -268,16 +300,16 @@ pub(super) fn add_results(results: &[ObjectResult], diff: &RepoDiff, report: &mu
             Admission::Open(reason) if result.is_gap => gaps
                 .entry((result.check.name(), reason))
                 .or_default()
-                .push(label(&result.object)),
+                .push(result),
             Admission::Open(_) | Admission::Passed(_) => {}
         }
     }
-    report
-        .not_checked
-        .extend(gaps.into_iter().map(|((check, reason), objects)| {
-            redacted(format!(
-                "not checked for {} ({check}): {reason}",
-                join_truncated(&objects, 3)
-            ))
-        }));
+    for ((check, reason), open) in gaps {
+        let objects = Vec::from_iter(open.iter().map(|result| label(&result.object)));
+        let text = format!(
+            "not checked for {} ({check}): {reason}",
+            join_truncated(&objects, 3)
+        );
+        report.add_gap_of(open.iter().map(|result| result.sync), text);
+    }
 }

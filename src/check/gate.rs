@@ -58,7 +58,12 @@ impl Checker {
         let mut checked = CheckedPush {
             apps: diff.apps.into_iter().zip(syncs.all).collect(),
             unread,
-            not_checked: report.not_checked,
+            not_checked: report
+                .not_checked
+                .into_iter()
+                .chain(report.suppressed)
+                .map(|gap| gap.text)
+                .collect(),
             ..CheckedPush::default()
         };
         for finding in report

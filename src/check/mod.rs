@@ -6,6 +6,7 @@
 
 mod account;
 mod applications;
+mod argocd;
 mod base;
 mod builds;
 mod cluster;
@@ -24,6 +25,7 @@ pub(crate) mod rules;
 mod seals;
 mod served_kind;
 mod server;
+mod subscriptions;
 mod summary;
 mod sync;
 mod unknown_fields;
@@ -36,10 +38,11 @@ use tokio::{sync::OnceCell, task::spawn_blocking};
 use self::leaks::Leak;
 use crate::{
     check::rules::{
-        Changed, CheckKind, ObjectResult, Severity, Syncs, capacity, manifests, secrets,
+        Changed, CheckKind, ObjectResult, Severity, Syncs, acme, capacity, dangling, manifests,
+        no_effect, router, secrets, validation, waves,
     },
     context::Ctx,
-    domain::{BeforeAfter, edit::FieldPath},
+    domain::{BeforeAfter, edit::FieldPath, installation::Installations},
     file_error::FileError,
     gate::KubeWriter,
     gitops::{CheckRun, Checkouts, GitError, SourceError, comparison::Revisions, header_defect},
@@ -98,6 +101,8 @@ pub(crate) struct Checker {
     pub last_guard: Option<Exclusions>,
     /// The client for dry runs, or why there is none.
     writer: Arc<OnceCell<Result<KubeWriter, String>>>,
+    /// The instances of Argo CD, once they have been read.
+    installations: Arc<OnceCell<Installations>>,
     /// Why the server is no longer asked.
     silence: Arc<OnceLock<String>>,
 }
@@ -120,6 +125,7 @@ impl Checker {
             cluster_gap: None,
             last_guard: None,
             writer: Arc::default(),
+            installations: Arc::default(),
             silence: Arc::default(),
         }
     }
@@ -148,8 +154,9 @@ impl Checker {
 
     /// Judges the objects of some syncs.
     pub(crate) async fn examine(&self, syncs: &Syncs) -> Vec<ObjectResult> {
+        let without_effect = no_effect::examine(syncs);
         if syncs.changed().chain(syncs.removed()).next().is_none() {
-            return Vec::new();
+            return without_effect;
         }
         let versions = self.versions(syncs).boxed().await;
         let is_judged =
@@ -167,6 +174,14 @@ impl Checker {
         results.extend(manifests::pruned_namespaces(syncs, &self.inventory));
         results.extend(manifests::shared_objects(syncs, &self.inventory));
         results.extend(self.diagnose(syncs, &versions));
+        results.extend(self.permissions(syncs, &versions.after).boxed().await);
+        results.extend(self.subscriptions(syncs).boxed().await);
+        results.extend(rules::applications::unpermitted_objects(syncs, |name| {
+            self.lacks_namespace(name)
+        }));
+        results.extend(dangling::examine(syncs, &versions, self.has_cluster));
+        results.extend(router::examine(syncs, &versions, self.has_cluster));
+        results.extend(without_effect);
         if self.asks_registries {
             results.extend(images::examine(syncs).boxed().await);
         }
@@ -204,10 +219,21 @@ impl Checker {
         if !change.sync.is_live {
             results.extend(secrets::malformed_values(change));
         }
+        if !change.sync.is_live && !is_invalid {
+            results.extend(validation::taken_node_port(change, &versions.after));
+            results.extend(waves::unbound_pvc(change, syncs, &versions.after));
+            results.extend(acme::examine(change, syncs, &versions.after));
+            results.extend(secrets::not_followed(change));
+        }
         if change.sync.is_here && !is_invalid {
             results.extend(self.pods(change, syncs, &versions.after).await);
             results.extend(capacity::unschedulable(change, &self.inventory, versions));
         }
+        // What Argo CD does not apply cannot fail yet.
+        let is_applied = !no_effect::may_be_left_out(change);
         results
+            .into_iter()
+            .map(|result| result.certain_if(is_applied))
+            .collect()
     }
 }

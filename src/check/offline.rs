@@ -97,6 +97,14 @@ impl Checker {
                 if is_guarded { &mut guarded } else { &mut lost }.push(object);
             }
         }
+        // The account says why each of these is in doubt.
+        for change in syncs.objects().filter(|change| has_data(change.before)) {
+            let object = change.object();
+            let is_listed = lost.contains(&object) || guarded.contains(&object);
+            if change.sync.doubts.contains_key(&object) && !is_listed {
+                lost.push(object);
+            }
+        }
         unchecked_losses(lost, guarded)
     }
 }
@@ -155,6 +163,7 @@ fn is_removed(diff: &RepoDiff, syncs: &Syncs, change: Changed<'_>) -> bool {
     let app = &diff.apps[change.index];
     change.after.is_null()
         && !app.new.is_null()
+        && !change.sync.undeclared.contains(&change.object())
         && app.shows_removal(change.before)
         && change.fate() != Fate::Left(LeftBecause::NotCompared)
         && syncs.other_application(change).is_none()

@@ -1,6 +1,6 @@
 //! Checks that the pods of a changed workload are admitted. A dry run of the workload does not show it.
 
-use super::{Checker, server::shortened};
+use super::{Checker, cluster::managed_namespace, server::shortened};
 use crate::{
     check::rules::{Changed, CheckKind, ObjectResult, Syncs},
     domain::{
@@ -77,7 +77,14 @@ impl Checker {
         if has_sccs {
             prerequisite = prerequisite.or(grants.first().copied());
         }
-        let awaited = prerequisite.map(kind);
+        let labels = |inventory: &Inventory| {
+            Some(inventory.namespaces.find("", within)?.meta.labels.clone())
+        };
+        let is_relabelled = managed_namespace(&change.sync.app).is_some()
+            && labels(future) != labels(&self.inventory);
+        let awaited = prerequisite
+            .map(kind)
+            .or(is_relabelled.then_some("Namespace"));
         let on_server = match awaited.or(self.lacks_namespace(within).then_some("Namespace")) {
             Some(kind) => change.result(
                 CheckKind::PodDryRun,

@@ -8,6 +8,7 @@ use crate::{
     check::rules::{Changed, CheckKind, ObjectResult, Syncs, manifests::changed_immutable},
     domain::declared::manifest::object_of,
     gitops::comparison::RepoDiff,
+    insight::diagnosis::causes,
 };
 
 impl Checker {
@@ -24,7 +25,11 @@ impl Checker {
             ..change
         };
         let mut results = self.validate(alone, syncs).await;
-        results.retain(|result| result.fails_sync() || result.is_gap);
+        results.retain(|result| {
+            result.fails_sync()
+                || result.is_gap
+                || result.cause == Some(causes::SYNC_CHANGES_NOTHING)
+        });
         results
     }
 
@@ -66,10 +71,15 @@ impl Checker {
                 .iter()
                 .any(|result| is_own(result) && result.fails_sync())
             {
-                if !failures.is_empty() {
+                if failures.iter().any(ObjectResult::fails_sync) {
                     results.retain(|result| !(is_own(result) && result.is_gap));
                 }
-                results.extend(failures.into_iter().map(ObjectResult::remaining));
+                // The change's own checks have said the rest, and a gap of the offline check is no news.
+                let is_judged = change.before != change.after || !self.has_server();
+                let news = failures
+                    .into_iter()
+                    .filter(|failure| failure.fails_sync() || !is_judged);
+                results.extend(news.map(ObjectResult::remaining));
                 continue;
             }
             let earlier = self.failures_by_itself(change, change.before, syncs).await;

@@ -3,8 +3,13 @@
 use super::report::CheckReport;
 use crate::{
     check::rules::ObjectResult,
-    domain::edit::{EditOp, FieldPath},
+    domain::{
+        distinct,
+        edit::{EditOp, FieldEdit, FieldPath},
+        json::text,
+    },
     gitops::{self, comparison::RepoDiff},
+    yaml,
 };
 
 impl CheckReport {
@@ -49,41 +54,42 @@ impl CheckReport {
     }
 }
 
-/// The words besides `true` and `false` that YAML 1.1 reads as booleans.
-const BOOLEAN_WORDS: [&str; 6] = ["yes", "no", "on", "off", "y", "n"];
-
-/// Makes a repair that quotes a boolean quote the word in the file, which may be `yes` or `off`.
+/// Makes a repair that quotes a boolean or a number quote the word in the file, which may be `yes` or `022`.
 pub(super) fn quote_as_written(results: &mut [ObjectResult], diff: &RepoDiff) {
+    let read = |word: &str| {
+        let (mut documents, _) = yaml::manifests(word);
+        documents
+            .pop()
+            .filter(|value| value.is_boolean() || value.is_number())
+    };
     for result in results {
-        let Some(edit) = result
+        let Some(repair) = result
             .repair
             .as_mut()
-            .and_then(|repair| repair.edits.first_mut())
+            .filter(|repair| repair.summary.starts_with("Quote "))
         else {
             continue;
         };
-        let EditOp::Set(quoted) = &mut edit.op else {
+        let [
+            FieldEdit {
+                path,
+                op: EditOp::Set(quoted),
+            },
+        ] = &mut repair.edits[..]
+        else {
             continue;
         };
-        if !matches!(quoted.as_str(), Some("true" | "false")) {
+        let Some(value) = read(text(quoted)) else {
             continue;
-        }
+        };
         let line = diff
-            .locate(result.sync, &result.object, &edit.path)
+            .locate(result.sync, &result.object, path)
             .map(|place| diff.line_at(&place))
             .unwrap_or_default();
-        let words = line
-            .split('#')
-            .next()
-            .unwrap_or_default()
-            .split([' ', ',', '[', ']', '{', '}']);
-        let mut booleans = words.filter(|word| {
-            BOOLEAN_WORDS
-                .iter()
-                .chain(&["true", "false"])
-                .any(|known| known.eq_ignore_ascii_case(word))
-        });
-        match (booleans.next(), booleans.next()) {
+        let code = line.split('#').next().unwrap_or_default();
+        let words = code.split([' ', ',', '[', ']', '{', '}']);
+        let mut spellings = distinct(words.filter(|word| read(word).as_ref() == Some(&value)));
+        match (spellings.next(), spellings.next()) {
             (Some(word), None) => *quoted = word.into(),
             _ => result.repair = None,
         }

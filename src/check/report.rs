@@ -9,11 +9,12 @@ use super::{
 };
 use crate::{
     check::rules::{CheckKind, ObjectResult, Severity},
+    config::GapSuppression,
     domain::{ObjectRef, counted, distinct, join_truncated, redacted},
     gitops::comparison::Destination,
     insight::diagnosis::serialize_reference,
     output::exit::Exit,
-    text::{capitalized, clean},
+    text::{capitalized, clean, glob_matches},
 };
 
 /// With more Applications, they share one line.
@@ -37,7 +38,7 @@ fn serialize_is_loss<S: Serializer>(check: &CheckKind, serializer: S) -> Result<
     serializer.serialize_bool(*check == CheckKind::Data)
 }
 
-fn serialize_is_green<S: Serializer>(
+pub(super) fn serialize_is_green<S: Serializer>(
     green: &Option<Green>,
     serializer: S,
 ) -> Result<S::Ok, S::Error> {
@@ -58,12 +59,45 @@ impl PushFinding {
     }
 }
 
+/// Something that was not checked.
+#[derive(Clone, Debug, Serialize)]
+#[serde(transparent)]
+pub(crate) struct Gap {
+    pub text: String,
+    /// The positions of the only Applications that it is about. With none, it is about all.
+    #[serde(skip)]
+    apps: Vec<usize>,
+}
+
+impl Gap {
+    pub(super) const fn general(text: String) -> Self {
+        Self {
+            text,
+            apps: Vec::new(),
+        }
+    }
+
+    pub(super) fn concerns(&self, app: usize) -> bool {
+        self.apps.is_empty() || self.apps.contains(&app)
+    }
+}
+
 #[derive(Clone, Debug, Default, Serialize)]
 pub(crate) struct CheckReport {
     /// The worst first.
     pub findings: Vec<PushFinding>,
     pub(super) applications: Vec<AppSummary>,
-    pub not_checked: Vec<String>,
+    pub not_checked: Vec<Gap>,
+    /// The gaps that the configuration accepts.
+    pub suppressed: Vec<Gap>,
+    /// The URL that Argo CD reads, if only a commit says that it is this repository.
+    pub(super) assumed_repository: Option<String>,
+    /// The suppressions that have not expired.
+    #[serde(skip)]
+    pub(super) suppressions: Vec<GapSuppression>,
+    /// The number of changed objects whose fields only a server knows.
+    #[serde(skip)]
+    pub(super) untyped: usize,
     pub(super) new_policy_findings: usize,
     pub(super) branch: String,
     /// Whether no API server was asked.
@@ -122,6 +156,29 @@ impl CheckReport {
                 .findings
                 .partition_point(|other| rank(other) >= rank(&finding));
             self.findings.insert(at, finding);
+        }
+    }
+
+    pub(super) fn add_gap(&mut self, text: String) {
+        self.add_gap_of([], text);
+    }
+
+    pub(super) fn add_gap_of(&mut self, apps: impl IntoIterator<Item = usize>, text: String) {
+        self.not_checked.push(Gap {
+            text: redacted(text),
+            apps: apps.into_iter().collect(),
+        });
+    }
+
+    /// Adds a gap in the rendering of an Application, which the configuration may have accepted.
+    pub(super) fn add_standing_gap(&mut self, at: usize, name: &str, text: String) {
+        let mut suppressions = self.suppressions.iter();
+        match suppressions.find(|one| glob_matches(&one.application, name)) {
+            Some(GapSuppression { reason, until, .. }) => self.suppressed.push(Gap {
+                text: format!("{name} is not checked until {}: {reason}", until.0),
+                apps: vec![at],
+            }),
+            None => self.add_gap_of([at], text),
         }
     }
 
@@ -187,6 +244,34 @@ impl CheckReport {
         !self.applications.is_empty() || !self.findings.is_empty() || self.not_checked.len() > 1
     }
 
+    /// Says what the Applications do. If there are many, the green ones share a line, and so do the others.
+    fn application_lines(&self) -> Vec<String> {
+        if self.applications.is_empty() {
+            let unchanged = self
+                .green
+                .filter(|_| self.suppressed.is_empty())
+                .map(|green| {
+                    format!(
+                        "{} Nothing changes for the Applications that follow {}.",
+                        green.symbol(),
+                        self.branch
+                    )
+                });
+            let accepted = self.suppressed.iter().map(|gap| format!("· {}.", gap.text));
+            return unchanged.into_iter().chain(accepted).collect();
+        }
+        let mut apps = self.applications.clone();
+        apps.sort_by_key(|app| app.green.is_some());
+        let shares_line = |left: &AppSummary, right: &AppSummary| {
+            self.applications.len() > MAX_APP_LINES && left.green.is_some() == right.green.is_some()
+        };
+        let lines = apps.chunk_by(shares_line).map(|apps| {
+            let symbol = apps[0].green.map_or('·', Green::symbol);
+            format!("{symbol} {}.", describe(apps, &self.applications))
+        });
+        lines.collect()
+    }
+
     pub(crate) fn text(&self) -> String {
         let findings = self.findings.iter().map(|finding| {
             let symbol = match finding.severity {
@@ -203,9 +288,13 @@ impl CheckReport {
                 finding.message.trim_end_matches('.')
             )
         });
-        let mut lines: Vec<String> = self
-            .premise()
-            .into_iter()
+        let assumption = self
+            .assumed_repository
+            .iter()
+            .filter(|_| self.reaches_applications());
+        let mut lines: Vec<String> = assumption
+            .map(|url| format!("· Argo CD reads {url}, at a commit of this checkout. If that is this repository:"))
+            .chain(self.premise())
             .chain(distinct(findings))
             .collect();
         lines.extend_from_slice(&self.leak_advice);
@@ -228,7 +317,7 @@ impl CheckReport {
             self.not_checked
                 .iter()
                 .take(MAX_GAP_LINES)
-                .map(|gap| format!("? {}.", capitalized(gap))),
+                .map(|gap| format!("? {}.", capitalized(&gap.text))),
         );
         if self.not_checked.len() > MAX_GAP_LINES {
             lines.push(format!(
@@ -236,32 +325,23 @@ impl CheckReport {
                 self.not_checked.len() - MAX_GAP_LINES
             ));
         }
-        let symbol = self.green.map_or('·', Green::symbol);
-        let per_line = if self.applications.len() > MAX_APP_LINES {
-            usize::MAX
-        } else {
-            1
-        };
-        lines.extend(
-            self.applications
-                .chunks(per_line)
-                .map(|apps| format!("{symbol} {}.", describe(apps, &self.applications))),
-        );
-        if self.green.is_some() && self.applications.is_empty() {
-            lines.push(format!(
-                "{symbol} Nothing changes for the Applications that follow {}.",
-                self.branch
-            ));
-        }
+        lines.extend(self.application_lines());
         let policy = (self.new_policy_findings > 0).then(|| {
             format!(
                 "{}: see `redbutton policy --dump .`.",
                 counted(self.new_policy_findings, "new policy finding")
             )
         });
-        let offline =
-            (self.offline && !self.applications.is_empty() && self.not_checked.is_empty())
-                .then(|| "No cluster was asked.".to_owned());
+        let offline = (self.offline
+            && !self.applications.is_empty()
+            && self.not_checked.is_empty())
+        .then(|| match self.untyped {
+            0 => "No cluster was asked.".to_owned(),
+            count => format!(
+                "No cluster was asked, so the schema of {} was not checked.",
+                counted(count, "custom resource")
+            ),
+        });
         let notes: Vec<String> = offline.into_iter().chain(policy).collect();
         lines.extend((!notes.is_empty()).then(|| format!("· {}", notes.join(" "))));
         lines

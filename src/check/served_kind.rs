@@ -10,7 +10,7 @@ use crate::{
         json::{items, text},
     },
     gate::KubeWriter,
-    insight::{admission::Admission, diagnosis::causes},
+    insight::diagnosis::causes,
 };
 
 /// The error is the result that stands in for the dry run.
@@ -36,7 +36,9 @@ impl Checker {
         let Some(found) = found else {
             return Ok(self.guessed_kind(change));
         };
-        if crd.is_some_and(|crd| crd.before != crd.after) {
+        // The cluster's CRD is what a dry run uses, and an earlier change to it may never have synced.
+        let differs = |crd: Changed<'_>| crd.before["spec"] != crd.after["spec"] || crd.is_behind();
+        if crd.is_some_and(differs) {
             return Err(skipped(change, "its CRD changes with it").into());
         }
         let wanted = with_version_of(change, found.clone());
@@ -94,7 +96,7 @@ fn with_version_of(change: Changed<'_>, kind: ApiKind) -> ApiKind {
 
 /// Returns the result for a dry run that would say nothing about the sync.
 fn skipped(change: Changed<'_>, reason: &str) -> ObjectResult {
-    change.result(CheckKind::DryRun, Admission::Open(reason.into()))
+    change.not_checked(CheckKind::DryRun, reason)
 }
 
 /// Returns a refusal of one field. It is certain only if the change has written this `apiVersion`.
@@ -161,7 +163,10 @@ fn missing_kind(change: Changed<'_>, syncs: &Syncs, known: &[ApiKind]) -> Object
         subscription.is_some_and(|other| sync_order(other.after) <= sync_order(change.after));
     let skips_dry_run = change.has_option("SkipDryRunOnMissingResource");
     if skips_dry_run && (operator_is_in_other_app || operator_comes_first) {
-        return skipped(change, "an operator of an earlier wave brings its CRD");
+        return skipped(
+            change,
+            "the sync fails unless an operator of an earlier wave brings its CRD",
+        );
     }
 
     let name = kind(change.after);

@@ -2,11 +2,13 @@
 
 use super::Checker;
 use crate::{
-    check::rules::{Changed, CheckKind, ObjectResult, Syncs, defaults, manifests},
+    check::rules::{
+        Changed, CheckKind, ObjectResult, Syncs, defaults, manifests, no_effect, validation,
+    },
     context::backends::kube_settings,
     domain::{
         AppVia, ObjectRef,
-        declared::manifest::{group, hook, ignores_differences, kind, namespace},
+        declared::manifest::{hook, kind, namespace},
         distinct,
         edit::{FieldPath, Repair},
         fate::{Fate, LeftBecause},
@@ -80,7 +82,12 @@ impl Checker {
             .iter()
             .all(|result| matches!(result.outcome, Admission::Open(_)))
         {
-            results.extend(manifests::without_server(change));
+            let found = manifests::without_server(change).into_iter();
+            results.extend(found.chain(validation::without_server(change, syncs)));
+            if !self.has_server() && !results.iter().any(ObjectResult::is_refusal) {
+                let passed = Admission::Passed("it fits its type, as far as that is known".into());
+                results.push(change.result(CheckKind::Validation, passed));
+            }
         }
         results
     }
@@ -207,16 +214,13 @@ impl Checker {
             request.is_strict = false;
             verdict = self.send(&request).await;
         }
-        // Argo CD then sends the live values of the ignored fields.
-        let is_as_sent = !(change.has_option("RespectIgnoreDifferences")
-            && ignores_differences(&change.sync.app, change.after));
         let result = match verdict {
             ApplyDryRun::Accepted(stored) => {
-                if let Some(found) = defaults::filled_in(change, &stored)
-                    && !self.ignores_everywhere(change).await
-                {
-                    results.push(found);
+                // An unknown field has been named already.
+                if results.is_empty() {
+                    results.extend(no_effect::not_stored(change, &stored));
                 }
+                results.extend(defaults::filled_in(change, &stored));
                 change.result(
                     CheckKind::DryRun,
                     Admission::Passed("the API server accepts the change".into()),
@@ -268,31 +272,8 @@ impl Checker {
                 }
             }
         };
-        results.push(
-            self.with_undeclared_field(change, result)
-                .await
-                .certain_if(is_as_sent),
-        );
+        results.push(self.with_undeclared_field(change, result).await);
         results
-    }
-
-    /// Whether Argo CD's own settings ignore differences in the kind of an object.
-    async fn ignores_everywhere(&self, change: Changed<'_>) -> bool {
-        let settings = self
-            .argocd_settings(&change.sync.app, "argocd-cm")
-            .await
-            .unwrap_or_default();
-        let parameters = self
-            .argocd_settings(&change.sync.app, "argocd-cmd-params-cm")
-            .await
-            .unwrap_or_default();
-        settings[format!(
-            "resource.customizations.ignoreDifferences.{}_{}",
-            group(change.after),
-            kind(change.after)
-        )]
-        .is_string()
-            || parameters["controller.diff.server.side"] == "true"
     }
 }
 

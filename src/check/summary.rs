@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 
-use super::builds;
+use super::{account::Green, builds, report::serialize_is_green};
 use crate::{
     check::rules::Syncs,
     domain::{
@@ -38,6 +38,11 @@ pub(super) struct AppSummary {
     pub prune: bool,
     /// Whether every fate in the push is known.
     pub complete: bool,
+    #[serde(serialize_with = "serialize_is_green")]
+    pub green: Option<Green>,
+    /// Its position in the comparison.
+    #[serde(skip)]
+    pub index: usize,
 }
 
 pub(super) fn summaries(diff: &RepoDiff, syncs: &Syncs) -> Vec<AppSummary> {
@@ -105,6 +110,7 @@ pub(super) fn summaries(diff: &RepoDiff, syncs: &Syncs) -> Vec<AppSummary> {
             prune: sync.prunes,
             is_deleted: app.is_deleted,
             complete: sync.is_exact,
+            index: change.index,
             ..AppSummary::default()
         });
         list(summary).push(label(&object));

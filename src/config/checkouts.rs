@@ -1,11 +1,11 @@
-//! The sections `[[repository]]` and `[[plugin]]`.
+//! The sections `[[repository]]`, `[[plugin]]` and `[check]`.
 
 use std::path::{Path, PathBuf};
 
 use schemars::JsonSchema;
-use serde::Deserialize;
+use serde::{Deserialize, Deserializer};
 
-use super::{Field, Invalid, expand, values::any_case};
+use super::{Day, Field, Invalid, expand, values::any_case};
 
 /// A local checkout of a Git repository.
 #[derive(Clone, Debug, PartialEq, Deserialize, JsonSchema)]
@@ -18,22 +18,50 @@ pub(crate) struct RepositoryConfig {
     pub checkout: PathBuf,
 }
 
-/// A config management plugin that only runs a known tool, and may fill in secrets.
+/// A config management plugin.
 #[derive(Clone, Debug, PartialEq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case")]
 pub(crate) struct PluginConfig {
     /// The `plugin.name` of its sources. Leave it out for sources that name no plugin.
     #[serde(default)]
     pub name: String,
-    /// The tool that it runs.
-    #[serde(deserialize_with = "any_case")]
-    pub runs: PluginRuns,
+    /// The tool that it runs, if it does no more than that and fills in secrets.
+    #[serde(default, deserialize_with = "tool_in_any_case")]
+    pub runs: Option<PluginRuns>,
+    /// The only files and directories that it reads, from the root of the repository. A push that changes
+    /// none of them does not reach its Applications.
+    #[serde(default)]
+    pub paths: Vec<String>,
     /// Helm: the values files that it passes if they exist, relative to the chart.
     #[serde(default)]
     pub value_files: Vec<String>,
     /// Helm: the variable of `plugin.env` that it passes as values.
     #[serde(default)]
     pub values_variable: String,
+}
+
+fn tool_in_any_case<'de, D: Deserializer<'de>>(from: D) -> Result<Option<PluginRuns>, D::Error> {
+    any_case(from).map(Some)
+}
+
+/// The check of a push.
+#[derive(Clone, Debug, Default, PartialEq, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields, rename_all = "kebab-case")]
+pub(crate) struct CheckConfig {
+    /// Accepts until a date that an Application cannot be rendered here. Data that it may delete is still reported.
+    pub suppress: Vec<GapSuppression>,
+}
+
+/// An Application whose manifests go unchecked.
+#[derive(Clone, Debug, PartialEq, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case")]
+pub(crate) struct GapSuppression {
+    /// Name of the Application or ApplicationSet; `*` matches any text.
+    pub application: String,
+    /// Reason for the suppression.
+    pub reason: String,
+    /// Last day of the suppression, such as `2026-12-31`. After it the gap is reported again.
+    pub until: Day,
 }
 
 /// The tool that a plugin runs.
@@ -67,7 +95,13 @@ pub(super) fn validate_plugins(plugins: &[PluginConfig]) -> Result<(), Invalid> 
             );
         }
         let has_values = !plugin.value_files.is_empty() || !plugin.values_variable.is_empty();
-        if has_values && plugin.runs != PluginRuns::Helm {
+        if plugin.runs.is_none() && plugin.paths.is_empty() {
+            return invalid(
+                "name",
+                "this plugin has neither `runs` nor `paths`: expected one of them",
+            );
+        }
+        if has_values && plugin.runs != Some(PluginRuns::Helm) {
             return invalid(
                 "runs",
                 "`value-files` and `values-variable` are for Helm: expected \"helm\"",

@@ -23,7 +23,7 @@ mod values;
 mod volumes;
 
 pub(crate) use assistant::AssistantConfig;
-pub(crate) use checkouts::PluginRuns;
+pub(crate) use checkouts::{GapSuppression, PluginRuns};
 pub(crate) use console::KeyPreset;
 pub(crate) use edit::{ConfigEditor, EditError};
 pub(crate) use load::ConfigError;

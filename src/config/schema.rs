@@ -10,7 +10,7 @@ use serde::{Deserialize, Deserializer, Serialize, de::Error};
 use super::{
     AssistantConfig, Day, HttpUrl, Invalid, MonitoringConfig, Seconds, SecretRef, SshConfig,
     TimeLimit,
-    checkouts::{PluginConfig, RepositoryConfig},
+    checkouts::{CheckConfig, PluginConfig, RepositoryConfig},
     commands::{self, CommandConfig},
     console::ConsoleConfig,
     progress::ProgressConfig,
@@ -62,9 +62,11 @@ pub struct Config {
     pub policy: PolicyConfig,
     /// The local checkout of a Git repository that Argo CD deploys from. Fixes are written to it.
     pub(crate) repository: Vec<RepositoryConfig>,
-    /// A config management plugin of Argo CD that only runs a known tool and fills in secrets. Plugins
-    /// are never run; declaring the tool lets its sources get fixes.
+    /// A config management plugin of Argo CD. Plugins are never run; declaring the tool lets its sources
+    /// get fixes, and naming its paths keeps it out of other pushes.
     pub(crate) plugin: Vec<PluginConfig>,
+    /// The check of a push.
+    pub(crate) check: CheckConfig,
     /// Prometheus or Thanos Querier, for the history of usage.
     pub(crate) prometheus: Option<MonitoringConfig>,
     /// Alertmanager, for alerts and silences.
@@ -108,6 +110,7 @@ impl Default for Config {
             policy: PolicyConfig::default(),
             repository: Vec::new(),
             plugin: Vec::new(),
+            check: CheckConfig::default(),
             prometheus: None,
             alertmanager: None,
             command: Vec::new(),

@@ -115,6 +115,17 @@ pub(crate) const TEMPLATE: &str = r##"# Configuration of redbutton. Every settin
 #: runs = "helm"
 #: value-files = ["values-lab.yaml"]
 #: values-variable = "HELM_VALUES"
+# For any other plugin, the only paths that it reads. A push that changes none of them does not reach it.
+#: [[plugin]]
+#: name = "render-tenants"
+#: paths = ["tenants"]
+
+# Accept until a date that `redbutton check` cannot render an Application. `*` matches any text.
+#: [check]
+#: [[check.suppress]]
+#: application = "tenants"
+#: reason = "CI renders it"
+#: until = "2026-12-31"
 
 # A language model for `redbutton diagnose SUBJECT --ask` and the console. Masked evidence is sent to it only
 # when you ask, and the first question is shown to you before it is sent. `redbutton init` sets one up.

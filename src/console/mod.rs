@@ -5,6 +5,7 @@ mod browser;
 mod editor;
 mod fix;
 mod forwards;
+mod installations;
 mod interactive;
 mod keeping;
 pub(crate) mod keymap;

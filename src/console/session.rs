@@ -7,7 +7,12 @@ use tokio::{
     task::JoinSet,
 };
 
-use super::{keeping::ShownChoice, logs::LogSource, scan::Scanner};
+use super::{
+    installations::{self, LastRead},
+    keeping::ShownChoice,
+    logs::LogSource,
+    scan::Scanner,
+};
 use crate::{
     config::ProfileError,
     context::Ctx,
@@ -54,6 +59,7 @@ pub(super) struct Session {
     /// The Alertmanager that is polled, which is also the one that gets silences.
     pub alertmanager: Option<Arc<Connector>>,
     pub keeping: ShownChoice,
+    installations: LastRead,
 }
 
 impl Session {
@@ -63,6 +69,7 @@ impl Session {
             kube: None,
             alertmanager: None,
             keeping: ShownChoice::default(),
+            installations: LastRead::default(),
             tasks: JoinSet::new(),
             dump_logs: Arc::new(logs.clone()),
             scanner: Arc::new(Mutex::new(Scanner::new(logs))),
@@ -117,6 +124,24 @@ impl Session {
         // reap finished tasks
         while self.tasks.try_join_next().is_some() {}
         self.tasks.spawn(reading);
+    }
+
+    /// Reads how Argo CD is set up, unless that was done lately.
+    pub(super) fn follow_installations(
+        &mut self,
+        ctx: &Ctx,
+        inventory: &Inventory,
+        ui: &EventSender,
+    ) {
+        if self.installations.is_due(inventory) {
+            let reader = self.reader();
+            self.read(installations::read(
+                ctx.clone(),
+                reader,
+                inventory.clone(),
+                ui.clone(),
+            ));
+        }
     }
 
     /// Switches to another context and returns its `Ctx`. `ui` moves to the next generation.

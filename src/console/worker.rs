@@ -263,7 +263,11 @@ impl Worker {
                 tokio::spawn(keeping.keep_new(ctx, context, ui));
             }
             Job::RememberGuard(holds) => self.session.keeping.remember_guard(holds).await,
-            Job::Totals(job) => self.session.read(job.run(ui)),
+            Job::Totals(job) => {
+                self.session
+                    .follow_installations(&ctx, job.inventory(), &ui);
+                self.session.read(job.run(ui));
+            }
             Job::StoreIncidents(server, log) => drop(tokio::spawn(super::recent::store_incidents(
                 ctx, server, log, ui,
             ))),

@@ -14,6 +14,7 @@ pub(crate) mod edit;
 pub(crate) mod fate;
 mod format;
 mod freshness;
+pub(crate) mod installation;
 mod iter;
 pub(crate) mod json;
 mod kubernetes;

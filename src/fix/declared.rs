@@ -6,7 +6,9 @@ use super::Fixer;
 use crate::{
     domain::{
         ObjectRef,
+        declared::manifest::argocd_namespace,
         edit::FieldPath,
+        installation::{Ignores, Installation, Installations},
         json::{items, text},
     },
     gate::InGit,
@@ -16,7 +18,6 @@ use crate::{
 
 const LAST_APPLIED: &str = "kubectl.kubernetes.io/last-applied-configuration";
 const TRACKING_ID: &str = "argocd.argoproj.io/tracking-id";
-const TRACKING_LABEL: &str = "app.kubernetes.io/instance";
 
 impl Fixer {
     /// Reads it from a checkout that has what Argo CD deploys, or else from what Argo CD last applied.
@@ -30,16 +31,25 @@ impl Fixer {
             return InGit::NotRead;
         };
         let field = field.clone();
+        let installations = inventory.installations().clone();
         let found = self.in_checkouts(live, move |checkouts, target| {
+            let argocd = argocd_of(&installations, target);
             let manifest = gitops::deployed_manifest(checkouts, target).ok().flatten();
-            let manifest = manifest.or_else(|| last_applied(target, &field));
-            Ok(manifest.map_or(InGit::NotRead, |manifest| value(target, &manifest, &field)))
+            let manifest = manifest.or_else(|| last_applied(&argocd, target, &field));
+            Ok(manifest.map_or(InGit::NotRead, |manifest| {
+                value(&argocd, target, &manifest, &field)
+            }))
         });
         found.await.unwrap_or_default()
     }
 }
 
-fn value(target: &Target<'_>, manifest: &Value, field: &FieldPath) -> InGit {
+fn argocd_of(installations: &Installations, target: &Target<'_>) -> Installation {
+    let home = target.application.map(argocd_namespace).unwrap_or_default();
+    installations.get(home).cloned().unwrap_or_default()
+}
+
+fn value(argocd: &Installation, target: &Target<'_>, manifest: &Value, field: &FieldPath) -> InGit {
     // the older way to say whether a VM runs
     let running = FieldPath::of(&["spec", "running"]);
     let (field, value) = match running.get(manifest).and_then(Value::as_bool) {
@@ -49,23 +59,26 @@ fn value(target: &Target<'_>, manifest: &Value, field: &FieldPath) -> InGit {
         ),
         None => (field, field.get(manifest).cloned()),
     };
-    match value {
-        None | Some(Value::Null) => InGit::Unset,
-        Some(_) if is_ignored(target, field) => InGit::Ignored,
-        Some(value) => InGit::Set(value),
+    let app = target.application.unwrap_or_default();
+    let ignores = Ignores::of(app, &argocd.settings, target.live, target.live);
+    match (value, ignores.covers(field)) {
+        (None | Some(Value::Null), _) => InGit::Unset,
+        (Some(_), Some(true)) => InGit::Ignored,
+        (Some(_), None) => InGit::NotRead,
+        (Some(value), Some(false)) => InGit::Set(value),
     }
 }
 
 /// The manifest that Argo CD last applied, if it has what Git has for a field. Auto-sync keeps it that
 /// new. Without, the last sync must be of the present commit, or nothing may differ.
-fn last_applied(target: &Target<'_>, field: &FieldPath) -> Option<Value> {
+fn last_applied(argocd: &Installation, target: &Target<'_>, field: &FieldPath) -> Option<Value> {
     let app = target.application?;
     let automated = &app["spec"]["syncPolicy"]["automated"];
     let applied = text(&target.live["metadata"]["annotations"][LAST_APPLIED]);
     let manifest: Value = serde_json::from_str(applied).ok()?;
     let meta = &manifest["metadata"];
     let is_of_app = meta["annotations"][TRACKING_ID].is_string()
-        || meta["labels"][TRACKING_LABEL] == app["metadata"]["name"];
+        || meta["labels"][argocd.settings.label_key()] == app["metadata"]["name"];
     // server-side apply leaves an old annotation behind
     let options = items(&app["spec"]["syncPolicy"]["syncOptions"]);
     let compared = &app["status"]["sync"];
@@ -87,47 +100,24 @@ fn last_applied(target: &Target<'_>, field: &FieldPath) -> Option<Value> {
     (is_of_app && is_current).then_some(manifest)
 }
 
-/// Whether the Application's `ignoreDifferences` names the field, or one that holds it.
-fn is_ignored(target: &Target<'_>, field: &FieldPath) -> bool {
-    let object = target.object;
-    let applies = |rule: &&Value| {
-        let parts = [
-            ("kind", &object.kind),
-            ("namespace", &object.key.namespace),
-            ("name", &object.key.name),
-        ];
-        parts
-            .iter()
-            .all(|(key, own)| ["", "*", own.as_str()].contains(&text(&rule[key])))
-    };
-    let rules = target
-        .application
-        .into_iter()
-        .flat_map(|app| items(&app["spec"]["ignoreDifferences"]));
-    let mut paths = rules.filter(applies).flat_map(|rule| {
-        items(&rule["jsonPointers"])
-            .iter()
-            .chain(items(&rule["jqPathExpressions"]))
-    });
-    paths.any(|path| {
-        let keys: Vec<&str> = text(path).split(['/', '.']).skip(1).collect();
-        !keys.is_empty() && field.0.starts_with(&FieldPath::of(&keys).0)
-    })
-}
-
 #[cfg(test)]
 mod tests {
     use serde_json::json;
 
     use super::*;
+    use crate::insight::installation::settings_of;
 
     fn replicas(applied: &Value, spec: Value) -> InGit {
         replicas_with(applied, spec, Value::Null)
     }
 
     fn replicas_with(applied: &Value, spec: Value, status: Value) -> InGit {
+        replicas_in(&Installation::default(), applied, spec, status)
+    }
+
+    fn replicas_in(argocd: &Installation, applied: &Value, spec: Value, status: Value) -> InGit {
         let metadata = json!({"annotations": {LAST_APPLIED: applied.to_string()}});
-        let live = json!({"metadata": metadata, "spec": {"replicas": 1}});
+        let live = json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": metadata, "spec": {"replicas": 1}});
         let target = Target {
             object: &ObjectRef::new("Deployment", "shop", "web"),
             live: &live,
@@ -137,12 +127,13 @@ mod tests {
             parents: &[],
         };
         let field = FieldPath::of(&["spec", "replicas"]);
-        last_applied(&target, &field)
-            .map_or(InGit::NotRead, |manifest| value(&target, &manifest, &field))
+        last_applied(argocd, &target, &field).map_or(InGit::NotRead, |manifest| {
+            value(argocd, &target, &manifest, &field)
+        })
     }
 
     fn tracked(spec: Value) -> Value {
-        json!({"metadata": {"labels": {TRACKING_LABEL: "shop"}}, "spec": spec})
+        json!({"metadata": {"labels": {"app.kubernetes.io/instance": "shop"}}, "spec": spec})
     }
 
     #[test]
@@ -183,9 +174,28 @@ mod tests {
             (json!({"name": "db", "jsonPointers": ["/spec"]}), false),
             (json!({"jsonPointers": ["/spec/template"]}), false),
         ] {
+            let mut rule = rule;
+            rule["group"] = "apps".into();
+            rule["kind"] = rule
+                .get("kind")
+                .cloned()
+                .unwrap_or_else(|| "Deployment".into());
             let spec = json!({"syncPolicy": {"automated": {}}, "ignoreDifferences": [rule]});
             let found = replicas(&tracked(json!({"replicas": 1})), spec);
             assert_eq!(found == InGit::Ignored, is_ignored, "{rule}");
         }
+    }
+
+    #[test]
+    fn the_settings_of_argo_cd_can_ignore_a_difference() {
+        let key = "resource.customizations.ignoreDifferences.apps_Deployment";
+        let argocd = Installation {
+            settings: settings_of(&json!({key: "jsonPointers: [/spec/replicas]"})),
+            ..Installation::default()
+        };
+        let applied = tracked(json!({"replicas": 1}));
+        let spec = json!({"syncPolicy": {"automated": {}}});
+        let found = replicas_in(&argocd, &applied, spec, Value::Null);
+        assert_eq!(found, InGit::Ignored);
     }
 }

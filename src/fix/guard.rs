@@ -11,6 +11,7 @@ use crate::{
     gitops::WholeFile,
     insight::volumes::guard::has_guard,
     inventory::Inventory,
+    sources::kube::Permission,
 };
 
 const FILE: &str = "redbutton-guard.yaml";
@@ -86,8 +87,15 @@ impl Fixer {
         let no_server = || Unfit::NotReviewed("there is no server to ask".into());
         let reader = self.reader.as_ref().ok_or_else(no_server)?;
         let account = guard::controller_account(inventory, app)?;
-        let reviews =
-            guard::permissions().map(|permission| reader.account_may(&account, permission));
+        let reviews = guard::permissions().map(|(verb, group, resource)| {
+            let permission = Permission {
+                verb,
+                group,
+                resource,
+                ..Permission::default()
+            };
+            reader.account_may(&account, permission)
+        });
         let reviews = join_all(reviews).await;
         for ((verb, _, resource), review) in guard::permissions().zip(reviews) {
             if !review.map_err(|err| Unfit::NotReviewed(err.to_string()))? {

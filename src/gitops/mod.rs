@@ -39,7 +39,7 @@ pub(crate) use error::SourceError;
 pub(crate) use hydrate::{HelmError, run_helm};
 pub(crate) use kustomize::{ListedObject, is_file as is_kustomization, list_objects};
 pub(crate) use patch::build::{deployed_manifest, locate, patch};
-pub(crate) use patch::compare::merge_key;
+pub(crate) use patch::compare::{is_empty, merge_key};
 pub(crate) use patch::diff::{diff_of, inspect};
 pub(crate) use patch::manifest_file::ManifestFile;
 pub(crate) use patch::whole_file::WholeFile;
@@ -53,6 +53,7 @@ pub(crate) use source::defects::{Defect, header_defect, mistyped_in};
 pub(crate) use source::rendering::{Build, BuildOption};
 pub(crate) use source::target::Target;
 pub(crate) use source::tool::CheckRun;
+pub(crate) use source::versions::local_version;
 pub(crate) use survey::{Addition, Reach, Survey, survey};
 
 pub(crate) use crate::text::git_url::{same_repository, without_credentials};

@@ -36,7 +36,6 @@
 pub(crate) mod addresses;
 pub(crate) mod admission;
 pub(crate) mod alerts;
-pub(crate) mod argocd_version;
 pub(crate) mod capacity;
 pub(crate) mod commits;
 pub(crate) mod diagnosis;
@@ -44,6 +43,7 @@ pub(crate) mod fuse;
 pub(crate) mod graph;
 pub(crate) mod health;
 pub(crate) mod incidents;
+pub(crate) mod installation;
 pub(crate) mod policy;
 pub(crate) mod revisions;
 pub(crate) mod symptoms;

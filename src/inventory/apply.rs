@@ -59,6 +59,8 @@ impl Inventory {
                 Arc::make_mut(&mut self.proxmox).insert(name, state);
             }
             Update::Probes(probes) => self.probes = Arc::new(probes),
+            Update::Installations(all) => self.set_installations(all),
+            Update::ArgoCliElsewhere(is_elsewhere) => self.is_argocd_cli_elsewhere = is_elsewhere,
             Update::SealingKeys(list) => self.put_key_list(list),
             Update::Timeout(reason) => self.mark_timeout(&reason),
         }

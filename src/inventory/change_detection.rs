@@ -70,6 +70,10 @@ pub(super) fn effect_of(inventory: &Inventory, update: &Update) -> UpdateEffect 
         Update::Listed { .. } | Update::AppsListed { .. } | Update::SealingKeys(_) => {
             UpdateEffect::Facts
         }
+        Update::ArgoCliElsewhere(is_elsewhere) => {
+            UpdateEffect::facts_unless(*is_elsewhere == inventory.is_argocd_cli_elsewhere)
+        }
+        Update::Installations(all) => UpdateEffect::facts_unless(all == inventory.installations()),
         Update::Timeout(_) => UpdateEffect::None,
         Update::PodRows(_) => {
             UpdateEffect::facts_unless(inventory.freshness(Kind::Pod).is_complete())

@@ -209,6 +209,18 @@ impl Inventory {
         apps
     }
 
+    /// Returns the record of each Argo CD. `insight::installation` adds what the objects show.
+    pub(crate) fn installations(&self) -> &installation::Installations {
+        &self.installations
+    }
+
+    pub(crate) fn set_installations(&mut self, all: installation::Installations) {
+        if *self.installations != all {
+            self.installations = Arc::new(all);
+            self.changes.record_global();
+        }
+    }
+
     /// Returns all Applications, without depending on anything else in their namespaces.
     pub(crate) fn all_apps(&self) -> Vec<&Arc<App>> {
         self.recorder.apps();

@@ -83,6 +83,9 @@ pub struct Inventory {
     /// The server's answers on whether single objects exist. They outrank the tables.
     pub(super) checked: Arc<BTreeMap<ObjectRef, Lookup<()>>>,
     pub(super) keeping: Arc<super::Keeping>,
+    /// Whether a typed `argocd` command goes to another Argo CD than the one that is read.
+    pub(crate) is_argocd_cli_elsewhere: bool,
+    pub(super) installations: Arc<installation::Installations>,
     pub(super) lost_volumes: Arc<Vec<super::LostVolume>>,
     pub(super) volume_past: Arc<super::VolumePast>,
     /// The latest first.

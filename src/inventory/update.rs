@@ -1,11 +1,11 @@
 //! Updates that sources send to the inventory.
 
-use std::sync::Arc;
+use std::{collections::BTreeMap, sync::Arc};
 
 use super::{Identity, KeyList, SourceId, SourceStatus};
 use crate::domain::{
     Freshness, Key, Kind, KindStatus, NodeUsage, Object, PodRow, PodUsage, ProbeState, PveState,
-    Text, VolumeUsage,
+    Text, VolumeUsage, installation::Installation,
 };
 
 /// A change of one object, or of the status of a kind. The two travel in one batch, so that a kind
@@ -74,6 +74,10 @@ pub enum Update {
     Probes(Vec<ProbeState>),
     /// The keys of Sealed Secrets in one namespace.
     SealingKeys(KeyList),
+    /// How each Argo CD is set up, by its namespace.
+    Installations(BTreeMap<String, Installation>),
+    /// Whether the `argocd` command is logged in to another Argo CD.
+    ArgoCliElsewhere(bool),
     /// Marks a reason, which is reported next, as a time-out of this program.
     Timeout(Text),
 }

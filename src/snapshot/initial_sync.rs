@@ -15,7 +15,10 @@ use crate::{
     inventory::{Inventory, SourceId, SourceState, SourceStatus, Update},
     output::wait_line::WaitLine,
     sources::kube::KubeReader,
-    stores::keeping::{KeepingWatch, remember_guard},
+    stores::{
+        installations,
+        keeping::{KeepingWatch, remember_guard},
+    },
 };
 
 /// Maximum number of updates that are applied between two looks at what is missing.
@@ -76,6 +79,9 @@ pub(super) async fn receive(
 fn expecting(ctx: &Ctx, reader: Option<&KubeReader>) -> Inventory {
     let mut inventory = Inventory::new();
     inventory.set_keeping(KeepingWatch::of(ctx).current);
+    inventory.set_installations(installations::load(ctx));
+    inventory.is_argocd_cli_elsewhere =
+        installations::is_cli_elsewhere(ctx, inventory.installations());
     let argocd = ctx.config.argocd.iter();
     let argocd = argocd.map(|argocd| SourceId::Argo(argocd.name.as_str().into()));
     let proxmox = ctx.config.proxmox.iter();

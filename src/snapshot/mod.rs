@@ -6,6 +6,7 @@ pub(crate) mod dump_input;
 pub(crate) mod fetcher;
 mod follower;
 mod initial_sync;
+pub(crate) mod installations;
 pub(crate) mod manifests;
 pub(crate) mod policy;
 mod sources;

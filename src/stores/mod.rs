@@ -3,6 +3,7 @@
 
 pub(crate) mod approvals;
 pub(crate) mod incident_log;
+pub(crate) mod installations;
 pub(crate) mod journal;
 pub(crate) mod journal_format;
 pub(crate) mod keeping;

@@ -93,6 +93,10 @@ pub(crate) struct TotalsJob {
 }
 
 impl TotalsJob {
+    pub(crate) const fn inventory(&self) -> &Inventory {
+        &self.inventory
+    }
+
     /// Sets whether it also computes the sums of each namespace.
     pub(super) const fn with_namespaces(mut self, is_wanted: bool) -> Self {
         self.sums_namespaces = is_wanted;

@@ -12,22 +12,26 @@ use serde_saphyr::{
 };
 
 /// Maximum nesting depth, the same as that of the JSON parser.
-const MAX_DEPTH: usize = 127;
+pub(super) const MAX_DEPTH: usize = 127;
 /// The depth that fits the stack of any thread. An unoptimized build takes up to 32 KiB a level.
 const SHALLOW_DEPTH: usize = 40;
 const DEEP_STACK_BYTES: usize = 16 << 20;
 
 /// Maximum size of all the copies that the aliases of a text stand for.
-const MAX_ALIAS_BYTES: usize = 64 << 20;
+pub(super) const MAX_ALIAS_BYTES: usize = 64 << 20;
 /// The same limit as a multiple of the size of the text, because a dump has many files.
-const MAX_ALIAS_RATIO: usize = 1000;
+pub(super) const MAX_ALIAS_RATIO: usize = 1000;
 /// The approximate size of a parsed node without its text.
-const NODE_BYTES: usize = 64;
+pub(super) const NODE_BYTES: usize = 64;
+
+/// Returns the size to which the aliases of a text may expand.
+pub(super) fn alias_limit(text: &str) -> usize {
+    MAX_ALIAS_BYTES.min(text.len().saturating_mul(MAX_ALIAS_RATIO))
+}
 
 /// Refuses a text whose aliases expand too far.
 pub(super) fn check_aliases(text: &str) -> Result<(), Error> {
-    let limit = MAX_ALIAS_BYTES.min(text.len().saturating_mul(MAX_ALIAS_RATIO));
-    line_where_aliases_exceed(text, limit).map_or(Ok(()), |line| {
+    line_where_aliases_exceed(text, alias_limit(text)).map_or(Ok(()), |line| {
         Err(Error::custom(format!(
             "aliases expand to more than the limit ({} MiB, or {MAX_ALIAS_RATIO} times the size \
              of the text) at line {line}",
@@ -131,12 +135,12 @@ mod tests {
     use serde_json::Value;
 
     use super::*;
-    use crate::yaml::{documents, value};
+    use crate::yaml::{stream, value};
 
     /// Returns the message with which both entry points refuse a text.
     fn refusal(text: &str) -> String {
         assert!(value(text).is_err());
-        documents(text).1.unwrap().to_string()
+        stream(text).1.unwrap().to_string()
     }
 
     #[test]
@@ -144,7 +148,7 @@ mod tests {
         let nested = |depth| format!("{}1{}", "{\"a\": ".repeat(depth), "}".repeat(depth));
         let deepest: Value = serde_json::from_str(&nested(MAX_DEPTH)).unwrap();
         assert_eq!(value(&nested(MAX_DEPTH)).unwrap(), deepest);
-        assert_eq!(documents(&nested(MAX_DEPTH)).0, [deepest]);
+        assert_eq!(stream(&nested(MAX_DEPTH)).0, [deepest]);
         for text in [
             nested(MAX_DEPTH + 1),
             nested(50_000),

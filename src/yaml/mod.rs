@@ -1,9 +1,13 @@
-//! Reading and writing YAML with one set of options.
+//! Reading and writing YAML.
+//!
+//! Manifests and the other files of a checkout go through `reader`. Dumps and files of a known type go
+//! through serde.
 //!
 //! Parse errors never quote the input, because it may contain secrets.
 
 pub(crate) mod edit;
 mod limits;
+mod reader;
 mod untyped;
 
 use serde::{Serialize, de::DeserializeOwned};
@@ -13,6 +17,9 @@ use serde_saphyr::{
 };
 
 pub(crate) use limits::has_aliases;
+use reader::Booleans;
+pub use reader::ReadError;
+pub(crate) use reader::early_end;
 pub(crate) use serde_saphyr::Error;
 use untyped::Untyped;
 
@@ -54,10 +61,15 @@ pub(crate) fn from_str<T: DeserializeOwned + Send>(text: &str) -> Result<T, Erro
     limits::within_depth(|depth| serde_saphyr::from_str_with_options(text, options(depth)))
 }
 
-/// Parses the documents of a stream up to the first error, which is returned with them. Empty
+/// Reads a file as Kubernetes does, up to the first error, which is returned with the documents. Empty
 /// documents are left out.
-pub(crate) fn documents(text: &str) -> (Vec<Value>, Option<Error>) {
-    documents_with(text, options)
+pub fn manifests(text: &str) -> (Vec<Value>, Option<ReadError>) {
+    reader::read(text, Booleans::Words)
+}
+
+/// Like [`manifests`], for a file that kustomize may read, or that is edited. `yes` and `off` stay strings.
+pub(crate) fn documents(text: &str) -> (Vec<Value>, Option<ReadError>) {
+    reader::read(text, Booleans::Strict)
 }
 
 /// Like [`documents`], without the error.
@@ -66,16 +78,8 @@ pub(crate) fn readable_documents(text: &str) -> Vec<Value> {
     readable
 }
 
-/// Like [`documents`], with the booleans of YAML 1.1. Argo CD and Kubernetes read `yes` and `off` so.
-pub(crate) fn manifests(text: &str) -> (Vec<Value>, Option<Error>) {
-    documents_with(text, |depth| {
-        let mut options = options(depth);
-        options.strict_booleans = false;
-        options
-    })
-}
-
-fn documents_with(text: &str, options: fn(usize) -> Options) -> (Vec<Value>, Option<Error>) {
+/// Parses a stream that no API server is going to read, such as a dump, up to the first error.
+pub(crate) fn stream(text: &str) -> (Vec<Value>, Option<Error>) {
     let mut documents = Vec::new();
     let read = |depth| {
         let mut bytes = text.as_bytes();
@@ -120,7 +124,7 @@ mod tests {
         let text = "id: [100000000000000000000000, -100000000000000000000000]\n";
         let expected = json!({"id": [1e23, -1e23]});
         assert_eq!(value(text).unwrap(), expected);
-        assert_eq!(readable_documents(text), [expected]);
+        assert_eq!(stream(text).0, [expected]);
     }
 
     #[test]
@@ -131,7 +135,7 @@ mod tests {
 
     #[test]
     fn an_error_keeps_the_earlier_documents_and_does_not_quote_the_input() {
-        let (documents, err) = documents("a: 1\n---\n---\ntoken: hunter2\n b: 2\n");
+        let (documents, err) = stream("a: 1\n---\n---\ntoken: hunter2\n b: 2\n");
         assert_eq!(documents, [json!({"a": 1})]);
         let message = err.unwrap().to_string();
         assert!(message.contains("line 5"), "{message}");

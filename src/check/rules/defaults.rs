@@ -7,9 +7,10 @@ use serde_json::Value;
 use super::{Changed, CheckKind, ObjectResult};
 use crate::{
     domain::{
-        declared::manifest::{annotation, hook, is_custom, may_ignore_field},
+        declared::manifest::{annotation, hook, is_custom},
         distinct,
         edit::{EditOp, FieldEdit, FieldPath, PathStep, Repair},
+        installation::Ignores,
         join_truncated,
     },
     insight::diagnosis::causes,
@@ -18,7 +19,8 @@ use crate::{
 /// Compares a manifest with what the server would store.
 pub(crate) fn filled_in(change: Changed<'_>, stored: &Value) -> Option<ObjectResult> {
     let asks_server = annotation(&change.sync.app, "argocd.argoproj.io/compare-options")
-        .contains("ServerSideDiff=true");
+        .contains("ServerSideDiff=true")
+        || change.sync.argocd.settings.diffs_on_server;
     if !change.has_option("ServerSideApply")
         || !is_custom(change.after)
         || change.sync.is_live
@@ -27,10 +29,21 @@ pub(crate) fn filled_in(change: Changed<'_>, stored: &Value) -> Option<ObjectRes
     {
         return None;
     }
-    let known = added_to_items(change.before, stored);
+    // Defaults that Argo CD has been seen to put up with are no news.
+    let known = if change.is_behind() {
+        Vec::new()
+    } else {
+        added_to_items(change.before, stored)
+    };
     let mut added = added_to_items(change.after, stored);
     added.retain(|path| known.iter().all(|old| old.key_names() != path.key_names()));
-    added.retain(|path| !may_ignore_field(&change.sync.app, change.after, &path.key_names()));
+    let ignores = Ignores::of(
+        &change.sync.app,
+        &change.sync.argocd.settings,
+        stored,
+        stored,
+    );
+    added.retain(|path| ignores.covers(path) == Some(false));
     let mut item = added.first()?.clone();
     item.0.pop();
     let names: Vec<&str> =

@@ -359,9 +359,7 @@ pub(crate) fn held_back(syncs: &Syncs) -> Vec<ObjectResult> {
             ),
             Fate::Left(LeftBecause::ApplicationOption) => (
                 Severity::Note,
-                format!(
-                    "it stays because of a sync option of Application {app}, which needs Argo CD 3.4"
-                ),
+                format!("it stays because of a sync option of Application {app}"),
             ),
             Fate::Left(LeftBecause::OwnOption | LeftBecause::NoPruning)
                 if !change.sync.after.is_empty()

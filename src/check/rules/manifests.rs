@@ -2,12 +2,12 @@
 
 use serde_json::Value;
 
-use super::{Changed, CheckKind, ObjectResult, Syncs};
+use super::{Changed, CheckKind, ObjectResult, Syncs, validation};
 use crate::{
     domain::{
         BeforeAfter, Lookup, Meta, ObjectRef, Quantity, counted,
         declared::manifest::{hook, is_custom, kind, namespace, object_of},
-        edit::{EditOp, FieldEdit, FieldPath, PathStep, Repair},
+        edit::{FieldPath, Repair},
         join_truncated,
         json::{items, name, printed, text},
         label,
@@ -60,96 +60,14 @@ const IMMUTABLE: [(&str, &[&str]); 6] = [
 
 /// Finds what keeps an object from being applied, where the server's own message would not say where.
 pub(crate) fn malformed(change: Changed<'_>) -> Option<ObjectResult> {
-    let known = wrong_types(change.before);
-    if let Some((path, problem)) = wrong_types(change.after)
-        .into_iter()
-        .find(|found| !known.contains(found))
-    {
-        let quoted = path
-            .get(change.after)
-            .and_then(as_written)
-            .map(|text| EditOp::Set(text.into()));
-        let repair = quoted.map(|op| {
-            Repair::new(
-                format!("Quote {path}"),
-                vec![FieldEdit {
-                    path: path.clone(),
-                    op,
-                }],
-            )
-        });
-        return Some(
-            change
-                .refused(CheckKind::Validation, format!("{path} {problem}"))
-                .at(path)
-                .causing(causes::MANIFEST_REFUSED, repair),
-        );
+    if let Some(result) = validation::wrong_type(change) {
+        return Some(result);
     }
     let is_large = |manifest: &Value| manifest.to_string().len() > MAX_ANNOTATION_BYTES;
     (is_large(change.after) && !is_large(change.before) && !change.has_option("ServerSideApply") && !change.has_option("Replace")).then(|| {
         let reason = "it is too large for the annotation of a client-side apply (256 KiB). Add the sync option ServerSideApply=true";
         change.refused(CheckKind::Validation, reason).at(FieldPath::default()).causing(causes::CRD_ANNOTATION_TOO_LONG, Some(Repair::server_side_apply()))
     })
-}
-
-/// Returns the text that YAML has taken for something else, if that is certain. `1.10` has lost its zero.
-fn as_written(value: &Value) -> Option<String> {
-    match Vec::from_iter(value.as_object().into_iter().flatten())[..] {
-        [(key, Value::Null)] => Some(format!("{key}:")),
-        _ => (value.is_boolean() || value.is_i64()).then(|| value.to_string()),
-    }
-}
-
-/// Returns the fields that must be strings or numbers, and that YAML has made something else.
-fn wrong_types(manifest: &Value) -> Vec<(FieldPath, String)> {
-    let is_built_in = !is_custom(manifest) && kind(manifest) != "CustomResourceDefinition";
-    let found = FieldPath::leaves(manifest)
-        .into_iter()
-        .filter_map(|(leaf, _)| {
-            (2..=leaf.0.len()).find_map(|length| {
-                let path = FieldPath(leaf.0[..length].to_vec());
-                let expected = match (&path.key_names()[..], path.0.last()?) {
-                    (["metadata", "labels" | "annotations", _], _) => "a string",
-                    _ if !is_built_in => return None,
-                    (
-                        [.., "containers" | "initContainers", "args" | "command"],
-                        PathStep::Index(_),
-                    )
-                    | (
-                        [.., "env", "value"] | [.., "metadata", "labels" | "annotations", _],
-                        PathStep::Key(_),
-                    ) => "a string",
-                    (["data" | "stringData", _], _)
-                        if matches!(kind(manifest), "ConfigMap" | "Secret") =>
-                    {
-                        "a string"
-                    }
-                    (
-                        ["spec", "replicas"]
-                        | [.., "ports", "containerPort"]
-                        | ["spec", "ports", "port"],
-                        _,
-                    ) => "a number",
-                    _ => return None,
-                };
-                let actual = match path.get(manifest)? {
-                    Value::Null => expected,
-                    Value::Bool(_) => "a boolean",
-                    Value::Number(_) => "a number",
-                    Value::String(_) => "a string",
-                    Value::Array(_) => "a list",
-                    Value::Object(_) => "a map",
-                };
-                let advice = if expected == "a string" {
-                    ". Put it in quotes"
-                } else {
-                    ""
-                };
-                (actual != expected)
-                    .then(|| (path, format!("is {actual}, but must be {expected}{advice}")))
-            })
-        });
-    found.collect()
 }
 
 /// Applies those of the API server's rules that are known here.

@@ -45,6 +45,11 @@ pub(crate) enum CheckKind {
     Diagnosis,
     Sealing,
     Image,
+    Settings,
+    Project,
+    Permissions,
+    Reference,
+    Operator,
     Pruning,
     Data,
 }
@@ -64,6 +69,11 @@ impl CheckKind {
             Self::Diagnosis => "diagnosis",
             Self::Sealing => "sealing",
             Self::Image => "image",
+            Self::Settings => "settings of Argo CD",
+            Self::Project => "project and destination",
+            Self::Permissions => "permissions of Argo CD",
+            Self::Reference => "references",
+            Self::Operator => "operator catalog",
             Self::Pruning => "pruning",
             Self::Data => "data",
         }

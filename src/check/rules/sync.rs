@@ -15,6 +15,7 @@ use crate::{
     insight::admission::Admission,
 };
 use serde_json::Value;
+use std::collections::BTreeSet;
 
 /// An object that a sync creates, changes or removes.
 #[derive(Clone, Copy)]
@@ -40,6 +41,16 @@ impl<'a> Changed<'a> {
         object_of(self.manifest())
     }
 
+    /// Whether the sync creates it. An earlier commit may have had it, and never synced.
+    pub(crate) fn is_new(self) -> bool {
+        self.before.is_null() || self.sync.absent.contains(&self.object())
+    }
+
+    /// Whether the cluster is known not to have its earlier manifest.
+    pub(crate) fn is_behind(self) -> bool {
+        self.is_new() || self.sync.unsynced.contains(&self.object())
+    }
+
     pub(crate) fn has_option(self, option: &str) -> bool {
         sync_option(&self.sync.app, self.manifest(), option) == "true"
     }
@@ -53,9 +64,10 @@ impl<'a> Changed<'a> {
             .unwrap_or(Fate::Applied)
     }
 
-    /// Whether Argo CD deletes it if it cannot be updated.
+    /// Whether Argo CD deletes it if it cannot be updated, or does so in some versions.
     pub(crate) fn is_recreated(self) -> bool {
         matches!(self.fate(), Fate::Recreated(_) | Fate::Cascaded)
+            || self.sync.doubts.contains_key(&self.object())
     }
 
     pub(crate) fn result(self, check: CheckKind, outcome: Admission) -> ObjectResult {
@@ -125,6 +137,8 @@ pub(crate) struct Syncs {
     pub all: Vec<AppSync>,
     /// Without a cluster: the objects of the other Applications, each with its Application's name.
     pub others: Vec<(String, Value)>,
+    /// Without a cluster: the namespaces into which something is deployed that no manifest here shows.
+    pub opaque_namespaces: BTreeSet<String>,
     /// Whether the change also deploys something that was not rendered.
     pub is_partial: bool,
 }
@@ -145,6 +159,17 @@ impl Syncs {
     pub(crate) fn changed(&self) -> impl Iterator<Item = Changed<'_>> {
         self.applied()
             .filter(|applied| applied.before != applied.after)
+    }
+
+    /// Returns the manifests that the cluster has, or is taken to have.
+    pub(crate) fn running(&self) -> impl Iterator<Item = &Value> {
+        let here = self.all.iter().filter(|sync| sync.is_here);
+        let own = here.flat_map(|sync| {
+            let all = sync.before.iter();
+            all.filter(|(object, _)| !sync.absent.contains(object))
+                .map(|(_, manifest)| manifest)
+        });
+        own.chain(self.others.iter().map(|(_, manifest)| manifest))
     }
 
     /// Returns every object that runs or has a manifest.

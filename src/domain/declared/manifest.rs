@@ -2,10 +2,14 @@
 
 use crate::domain::{
     ObjectRef, group_of,
-    json::{items, name, text, texts},
+    json::{text, texts},
     kind_name,
 };
 use serde_json::Value;
+
+/// The URL and the name under which Argo CD knows the cluster that it runs in.
+pub(crate) const OWN_SERVER: &str = "https://kubernetes.default.svc";
+pub(crate) const OWN_CLUSTER: &str = "in-cluster";
 
 pub(crate) fn kind(manifest: &Value) -> &str {
     text(&manifest["kind"])
@@ -98,42 +102,26 @@ pub(crate) fn destination_namespace(app: &Value) -> &str {
 
 /// Returns the cluster of an Application, or `""` for that of its Argo CD.
 pub(crate) fn destination_cluster(app: &Value) -> &str {
-    let names = ["server", "name"].map(|key| text(&app["spec"]["destination"][key]));
+    let names =
+        ["server", "name"].map(|key| text(&app["spec"]["destination"][key]).trim_end_matches('/'));
     names
         .into_iter()
-        .find(|name| !["", "https://kubernetes.default.svc", "in-cluster"].contains(name))
+        .find(|name| !["", OWN_SERVER, OWN_CLUSTER].contains(name))
         .unwrap_or_default()
 }
 
-fn ignore_rules<'a>(app: &'a Value, manifest: &'a Value) -> impl Iterator<Item = &'a Value> {
-    items(&app["spec"]["ignoreDifferences"])
-        .iter()
-        .filter(|rule| {
-            [("kind", kind(manifest)), ("name", name(manifest))]
-                .iter()
-                .all(|(key, own)| ["", "*", own].contains(&text(&rule[key])))
-        })
+/// Returns the URL of an Application's cluster. It is empty if the Application names another cluster.
+pub(crate) fn destination_server(app: &Value) -> &str {
+    match destination_cluster(app) {
+        "" => OWN_SERVER,
+        _ => text(&app["spec"]["destination"]["server"]),
+    }
 }
 
-/// Whether an Application ignores differences in some fields of an object.
-pub(crate) fn ignores_differences(app: &Value, manifest: &Value) -> bool {
-    ignore_rules(app, manifest).next().is_some()
-}
-
-/// Whether it may ignore them in one field. Of a jq expression, only the keys before a filter are read.
-pub(crate) fn may_ignore_field(app: &Value, manifest: &Value, keys: &[&str]) -> bool {
-    let covers = |path: &Value| {
-        let plain = text(path).split(['|', '(', ',']).next().unwrap_or_default();
-        let steps = plain.split(['/', '.', '[', ']', '?', '"', ' ']);
-        let named = steps.filter(|step| !step.chars().all(|c| c.is_ascii_digit()));
-        named.zip(keys).all(|(step, key)| step == *key)
-    };
-    ignore_rules(app, manifest).any(|rule| {
-        let mut paths = items(&rule["jsonPointers"])
-            .iter()
-            .chain(items(&rule["jqPathExpressions"]));
-        rule["managedFieldsManagers"].is_array() || paths.any(covers)
-    })
+/// Returns the namespace of an Application's Argo CD.
+pub(crate) fn argocd_namespace(app: &Value) -> &str {
+    let home = app["status"]["controllerNamespace"].as_str();
+    home.unwrap_or(namespace(app))
 }
 
 /// The characters of the hash that ends the name of a generated object.

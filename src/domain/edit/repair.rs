@@ -4,6 +4,7 @@ use crate::domain::{
     declared::manifest::annotation,
     edit::{EditOp, FieldEdit, FieldPath},
     fate::SYNC_OPTIONS,
+    installation::MANAGED_BY,
 };
 use serde_json::Value;
 
@@ -134,6 +135,24 @@ impl Repair {
         Self {
             is_of_app: true,
             ..Self::new("Add ServerSideApply=true", vec![edit])
+        }
+    }
+
+    /// Labels a Namespace for the Argo CD in `argocd`, or has an Application label the one that it creates.
+    pub(crate) fn managed_by(argocd: &str, is_of_app: bool) -> Self {
+        let metadata: &[&str] = if is_of_app {
+            &["spec", "syncPolicy", "managedNamespaceMetadata"]
+        } else {
+            &["metadata"]
+        };
+        let edit = FieldEdit {
+            path: FieldPath::of(metadata).keys(&["labels", MANAGED_BY]),
+            op: EditOp::Set(argocd.into()),
+        };
+        Self {
+            is_of_app,
+            ..Self::new(format!("Label the namespace with {MANAGED_BY}"), vec![edit])
+                .noting("Whoever can push to the repository then controls that namespace, with its Secrets.")
         }
     }
 

@@ -1,6 +1,6 @@
 //! What Argo CD does to one object. This is the only place that knows the options which decide that.
 //!
-//! [`fate`] follows Argo CD 3.4. Its cases are in `tests/fixtures/sync/fates.yaml`, which a test also
+//! [`fate`] follows Argo CD 3.1 to 3.4. Its cases are in `tests/fixtures/sync/fates.yaml`, which a test also
 //! gives to the real Argo CD.
 
 mod app_sync;
@@ -10,8 +10,10 @@ mod policy;
 #[cfg(test)]
 mod tests;
 
+use super::installation::Release;
+
 pub(crate) use self::{
-    app_sync::AppSync,
+    app_sync::{AppSync, IgnoredChange},
     difference::is_in_sync,
     options::{ObjectOptions, Role, SYNC_OPTIONS, is_skipped},
     policy::{APP_FINALIZER, Step, SyncFlags, SyncPolicy, cascades},
@@ -166,7 +168,7 @@ const fn without_live_object(desired: Desired<'_>) -> Fate {
     }
 }
 
-/// `Force` and `Replace` count on the manifest and on the live object. On the Application, only `Replace` does.
+/// `Force` and `Replace` count on the manifest and, in a recent Argo CD, on the live object. On the Application, only `Replace` does.
 fn with_manifest(
     policy: &SyncPolicy,
     flags: SyncFlags,
@@ -177,17 +179,23 @@ fn with_manifest(
     if !is_changed && policy.option("ApplyOutOfSyncOnly") == Some("true") {
         return Fate::Left(LeftBecause::Unchanged);
     }
-    let has = |name| {
-        [live, manifest]
-            .iter()
-            .any(|object| object.option(name) == Some("true"))
+    let by_options_of = |objects: &[&ObjectOptions]| {
+        let has = |name| objects.iter().any(|one| one.option(name) == Some("true"));
+        let is_forced = flags.force || has("Force");
+        let is_replaced =
+            flags.replace || has("Replace") || policy.option("Replace") == Some("true");
+        match (is_forced, is_replaced) {
+            (true, true) if !live.has_contents() => Fate::Recreated(Recreation::Replaced),
+            (true, false) if is_changed => Fate::Recreated(Recreation::IfPatchFails),
+            (true | false, _) => Fate::Applied,
+        }
     };
-    let is_forced = flags.force || has("Force");
-    let is_replaced = flags.replace || has("Replace") || policy.option("Replace") == Some("true");
-    match (is_forced, is_replaced) {
-        (true, true) if !live.has_contents() => Fate::Recreated(Recreation::Replaced),
-        (true, false) if is_changed => Fate::Recreated(Recreation::IfPatchFails),
-        (true | false, _) => Fate::Applied,
+    let older = by_options_of(&[manifest]);
+    let newer = by_options_of(&[live, manifest]);
+    match policy.is_at_least(Release::READS_LIVE_OPTIONS) {
+        Some(false) => older,
+        None if older != newer && newer == Fate::Recreated(Recreation::Replaced) => Fate::Unknown,
+        Some(true) | None => newer,
     }
 }
 
@@ -227,7 +235,7 @@ fn by_option(name: &str, policy: &SyncPolicy, live: &ObjectOptions) -> Option<Fa
         return held_back(own, LeftBecause::OwnOption);
     }
     let fate = held_back(policy.option(name)?, LeftBecause::ApplicationOption)?;
-    match policy.honors_defaults {
+    match policy.is_at_least(Release::READS_APP_OPTIONS) {
         Some(true) => Some(fate),
         Some(false) => None,
         None => Some(Fate::Unknown),

@@ -6,6 +6,7 @@ use super::options::value_of;
 use crate::domain::{
     App,
     declared::manifest::{auto_prune, kind},
+    installation::Release,
     json::texts,
 };
 
@@ -40,8 +41,8 @@ pub(crate) struct SyncPolicy {
     options: Vec<String>,
     /// Whether auto-sync stops, because it would prune everything.
     pub(super) is_refused_as_empty: bool,
-    /// Whether Argo CD reads `Prune` and `Delete` from an Application, as it does from 3.4.
-    pub(super) honors_defaults: Option<bool>,
+    /// The version of Argo CD, if it is known.
+    version: Option<Release>,
 }
 
 impl SyncPolicy {
@@ -50,7 +51,7 @@ impl SyncPolicy {
             step,
             options: options.into_iter().map(String::from).collect(),
             is_refused_as_empty: false,
-            honors_defaults: Some(true),
+            version: None,
         }
     }
 
@@ -103,12 +104,14 @@ impl SyncPolicy {
         )
     }
 
-    /// Says whether Argo CD is at least 3.4, if that is known. It is asked only if it matters.
-    pub(crate) fn on_argocd(mut self, is_recent: impl FnOnce() -> Option<bool>) -> Self {
-        if self.option("Prune").or(self.option("Delete")).is_some() {
-            self.honors_defaults = is_recent();
-        }
+    pub(crate) const fn on_argocd(mut self, version: Option<Release>) -> Self {
+        self.version = version;
         self
+    }
+
+    /// Whether Argo CD has what a release has brought, if that is known.
+    pub(super) fn is_at_least(&self, release: Release) -> Option<bool> {
+        self.version.map(|version| version >= release)
     }
 
     pub(crate) const fn prunes(&self) -> bool {

@@ -23,14 +23,15 @@ fn policy(case: &Value) -> SyncPolicy {
         .unwrap_or_else(|| json!({"prune": true}));
     let mut app =
         json!({"spec": {"syncPolicy": {"automated": automated, "syncOptions": case["options"]}}});
-    match case["app"].as_str() {
+    let policy = match case["app"].as_str() {
         Some("deleted") => {
             app["metadata"]["finalizers"] = json!([APP_FINALIZER]);
             SyncPolicy::deletion(&app)
         }
         Some("deleted without finalizer") => SyncPolicy::deletion(&app),
         step => SyncPolicy::automatic(&app, step != Some("emptied")),
-    }
+    };
+    policy.on_argocd(Some(Release::new(3, 4)))
 }
 
 #[test]
@@ -78,15 +79,28 @@ fn without_a_manifest_only_a_protected_object_has_a_known_fate() {
 
 #[test]
 fn an_option_of_the_application_counts_only_from_argo_cd_3_4() {
-    let fate_on = |is_recent| {
-        let policy = policy(&json!({"options": ["Prune=false"]})).on_argocd(|| is_recent);
+    let fate_on = |version| {
+        let policy = policy(&json!({"options": ["Prune=false"]})).on_argocd(version);
         fate(&policy, Some(&pvc(&Value::Null)), Desired::Removed)
     };
     assert_eq!(
-        fate_on(Some(true)),
+        fate_on(Some(Release::new(3, 4))),
         Fate::Left(LeftBecause::ApplicationOption)
     );
-    assert_eq!(fate_on(Some(false)), Fate::Pruned);
+    assert_eq!(fate_on(Some(Release::new(3, 3))), Fate::Pruned);
+    assert_eq!(fate_on(None), Fate::Unknown);
+}
+
+#[test]
+fn force_and_replace_count_on_the_live_object_only_from_argo_cd_3_3() {
+    let live = pvc(&json!({"sync-options": "Force=true,Replace=true"}));
+    let fate_on = |version| {
+        let policy = policy(&json!({})).on_argocd(version);
+        fate(&policy, Some(&live), Desired::Changed(&pvc(&Value::Null)))
+    };
+    let replaced = Fate::Recreated(Recreation::Replaced);
+    assert_eq!(fate_on(Some(Release::new(3, 3))), replaced);
+    assert_eq!(fate_on(Some(Release::new(3, 1))), Fate::Applied);
     assert_eq!(fate_on(None), Fate::Unknown);
 }
 

@@ -1,8 +1,48 @@
 //! Parses label selectors.
 
-use crate::domain::{List, Requirement, Selector, Text};
+use serde_json::Value;
+
+use crate::domain::{
+    Labels, List, Requirement, Selector, Text,
+    json::{items, text},
+};
+
+impl Labels {
+    /// Reads the labels of a manifest.
+    pub(crate) fn of_json(json: &Value) -> Self {
+        let pairs = json.as_object().into_iter().flatten();
+        Self::new(
+            pairs
+                .map(|(key, value)| (key.into(), text(value).into()))
+                .collect(),
+        )
+    }
+}
 
 impl Selector {
+    /// Reads a LabelSelector of a manifest.
+    pub(crate) fn of_json(json: &Value) -> Self {
+        let expressions = items(&json["matchExpressions"])
+            .iter()
+            .map(|term| Requirement {
+                key: text(&term["key"]).into(),
+                operator: text(&term["operator"]).into(),
+                values: items(&term["values"])
+                    .iter()
+                    .map(|value| Text::from(text(value)))
+                    .collect(),
+            });
+        Self {
+            labels: Labels::of_json(&json["matchLabels"]),
+            expressions: expressions.collect(),
+            present: true,
+        }
+    }
+
+    pub(crate) fn selects_all(&self) -> bool {
+        self.labels.is_empty() && self.expressions.is_empty()
+    }
+
     /// Parses the argument of `-l`: `a=b,c!=d,e in (x,y),f,!g`. `None` if it is not understood.
     pub(crate) fn parse(text: &str) -> Option<Self> {
         let mut depth = 0;

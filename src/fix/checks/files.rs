@@ -64,7 +64,7 @@ pub(in crate::fix) async fn check_files(
             fix.patch.notes.push(format!("{text}."));
         }
     }
-    if failures.is_empty() && report.not_checked.is_empty() {
+    if failures.is_empty() && report.not_checked.is_empty() && report.suppressed.is_empty() {
         let outcome = if report.still_fails || diff.apps.iter().any(|app| app.still_fails) {
             Admission::Open("a fault of an earlier commit remains".into())
         } else if diff.apps.iter().any(|app| app.builds.is_some()) {
@@ -74,11 +74,11 @@ pub(in crate::fix) async fn check_files(
         };
         record(&mut fix.patch.checks, PUSH_CHECK.into(), outcome);
     }
-    for gap in report.not_checked {
+    for gap in report.not_checked.into_iter().chain(report.suppressed) {
         record(
             &mut fix.patch.checks,
             PUSH_CHECK.into(),
-            Admission::Open(gap),
+            Admission::Open(gap.text),
         );
     }
     match ends_cause(checker, &syncs, fix).await {

@@ -1,17 +1,18 @@
 //! Decides which Application may deploy the guard, and whether a commit for it would set anything else going.
 
-use glob::Pattern;
 use serde_json::Value;
 
 use crate::{
     check::rules::Syncs,
     domain::{
-        App, AppResource, Key, Kind, ObjectRef, SyncStatus, Text, WorkloadKind,
+        App, AppResource, Key, Kind, ObjectRef, SyncStatus, Text,
         declared::manifest::object_of,
         fate::{ObjectOptions, Role, SYNC_OPTIONS},
-        json::{items, name, text},
+        installation::Project,
+        json::{items, name},
         label,
     },
+    insight::installation::{self, home_of},
     insight::volumes::guard::{self, BINDING, GROUP, NAMES, POLICY, holder, identify, is_guard},
     inventory::Inventory,
     text::git_url::same_repository,
@@ -77,31 +78,16 @@ pub(crate) fn candidates(inventory: &Inventory) -> Vec<&App> {
     apps
 }
 
-/// The namespace of the Argo CD that syncs an Application, and of its AppProjects.
-fn home(app: &App) -> &str {
-    match &*app.home {
-        "" => app.namespace_there(),
-        home => home,
-    }
-}
-
 pub(crate) fn project_of(app: &App) -> ObjectRef {
-    ObjectRef::new("AppProject", home(app), &app.project)
+    ObjectRef::new("AppProject", home_of(app), &app.project)
 }
 
 /// Returns the ServiceAccount of the controller that syncs an Application.
 pub(crate) fn controller_account(inventory: &Inventory, app: &App) -> Result<Key, Unfit> {
-    let kinds = [WorkloadKind::StatefulSet, WorkloadKind::Deployment].into_iter();
-    let mut workloads = kinds.flat_map(|kind| inventory.workloads(kind).iter());
-    let controller = workloads.find(|workload| {
-        let meta = &workload.meta;
-        **meta.namespace() == *home(app) && meta.name().ends_with("application-controller")
-    });
-    let controller = controller.ok_or_else(|| Unfit::NoController(home(app).into()))?;
-    Ok(Key::new(
-        home(app),
-        controller.template.service_account_name(),
-    ))
+    let home = home_of(app);
+    let account = installation::of(inventory, home).controller;
+    let account = account.ok_or_else(|| Unfit::NoController(home.into()))?;
+    Ok(Key::new(home, &account))
 }
 
 /// The verbs, API groups and resources that the controller needs. To create a policy, it must be able to
@@ -121,24 +107,13 @@ pub(crate) fn permissions() -> impl Iterator<Item = (&'static str, &'static str,
 /// Checks that an AppProject lets its Applications deploy the guard.
 pub(crate) fn check_project(app: &App, project: Option<&Value>) -> Result<(), Unfit> {
     let refuse = |reason| Err(Unfit::Project(app.project.clone(), reason));
-    let Some(spec) = project.map(|project| &project["spec"]) else {
+    let Some((spec, project)) = project.and_then(|one| Some((&one["spec"], Project::of(one)?)))
+    else {
         return refuse("could not be read");
     };
-    let matches = |pattern: &Value, name| {
-        Pattern::new(text(pattern)).is_ok_and(|pattern| pattern.matches(name))
-    };
-    let lists = |list: &str, kind, name| {
-        items(&spec[list]).iter().any(|entry| {
-            matches(&entry["group"], GROUP)
-                && matches(&entry["kind"], kind)
-                && (text(&entry["name"]).is_empty() || matches(&entry["name"], name))
-        })
-    };
     let is_allowed = |kind| {
-        NAMES.into_iter().all(|name| {
-            lists("clusterResourceWhitelist", kind, name)
-                && !lists("clusterResourceBlacklist", kind, name)
-        })
+        let mut names = NAMES.into_iter();
+        names.all(|name| project.refusing_list((GROUP, kind, name), false).is_none())
     };
     if ![POLICY, BINDING].into_iter().all(is_allowed) {
         refuse("does not allow ValidatingAdmissionPolicies and their bindings")

@@ -21,7 +21,7 @@ pub(crate) fn file(state: &Path, server: &str) -> PathBuf {
 }
 
 /// Identifies an API server without its address, which may hold credentials.
-pub(super) fn server_id(server: &str) -> String {
+pub(crate) fn server_id(server: &str) -> String {
     let server = server.trim_end_matches('/').to_lowercase();
     let digest = Sha256::digest(server.strip_suffix(":443").unwrap_or(&server));
     hex::encode(&digest[..12])

@@ -116,7 +116,7 @@ impl<'a> PushPlanner<'a> {
         }
         match (doubt, after) {
             (Some(_), _) if diff.old.is_null() && sync.after.is_empty() => {}
-            (Some(reason), _) => self.add_unknown(app, sync.prunes, &reason),
+            (Some(reason), _) => self.add_unknown(with_doubtful(app, sync), sync.prunes, &reason),
             (None, Ok(after)) => {
                 let before = before.as_ref().map_or(&[][..], |build| &build.objects);
                 self.add_rendered(&app, sync, before, &after.objects);
@@ -137,7 +137,7 @@ impl<'a> PushPlanner<'a> {
         if diff.is_set() {
             return self.add_app_set(object_of(&diff.new), &reason);
         }
-        let mut app = self.application(diff);
+        let mut app = with_doubtful(self.application(diff), sync);
         app.resources
             .retain(|resource| is_unknown(&object_of_resource(resource)));
         self.add_unknown(app, sync.prunes, &reason);
@@ -557,6 +557,17 @@ impl OperationPlan {
     }
 }
 
+/// Adds the objects that an Application may delete without listing them, such as the PVCs of a StatefulSet.
+fn with_doubtful(mut app: App, sync: &AppSync) -> App {
+    for (object, manifest) in &sync.before {
+        let is_it = |listed: &AppResource| object_of_resource(listed) == *object;
+        if sync.doubts.contains_key(object) && !app.resources.iter().any(is_it) {
+            app.resources.push(resource_of(&app, manifest));
+        }
+    }
+    app
+}
+
 /// Returns the resource that a manifest of the Application defines.
 fn resource_of(app: &App, manifest: &Value) -> AppResource {
     let meta = &manifest["metadata"];
@@ -611,7 +622,8 @@ fn why_unknown(diff: &AppDiff, sync: &AppSync) -> Option<String> {
             .fates
             .iter()
             .find(|(_, fate)| **fate == Fate::Unknown)?;
-        Some(if diff.has_unknown_change || diff.had_rendered(object) {
+        let is_declared = diff.had_rendered(object) || sync.doubts.contains_key(object);
+        Some(if diff.has_unknown_change || is_declared {
             format!("the fate of {} is not known", label(object))
         } else {
             format!(

@@ -10,9 +10,15 @@ use crate::{
         BeforeAfter, ObjectRef, Side,
         declared::manifest::{auto_prune, is_rendered_as, kind, object_of},
         fate::SyncPolicy,
+        installation::Release,
         json::name,
     },
-    gitops::source::{application::AppSource, defects::Defect, rendering::Build, traced::Traced},
+    gitops::source::{
+        application::{AppSource, PluginTool},
+        defects::Defect,
+        rendering::Build,
+        traced::Traced,
+    },
 };
 
 /// The field of a generated manifest that says what was not expanded. No server is given such a manifest.
@@ -74,6 +80,8 @@ pub(crate) struct AppDiff {
     pub dropped_pvcs: Vec<DroppedPvc>,
     /// Whether it is deleted without anyone syncing. With a `new`, something creates it again.
     pub is_deleted: bool,
+    /// Whether its parent deletes it if Argo CD is too old for the parent's `Prune` or `Delete`.
+    pub may_be_deleted: bool,
     /// Whether the change may alter a field that its ApplicationSet fills in, and that was not expanded.
     pub has_unknown_change: bool,
     /// The position of the one that renders it.
@@ -120,6 +128,12 @@ impl AppDiff {
             .is_some_and(|build| build.approximation.is_none())
     }
 
+    /// Whether a program renders any of its sources after the change.
+    pub(crate) fn uses(&self, tool: PluginTool) -> bool {
+        self.build(Side::After)
+            .is_some_and(|build| build.tools.contains(&tool))
+    }
+
     /// Returns the error of its build after the change, whether or not that is new.
     fn failure(&self) -> Option<&Defect> {
         match &self.builds.as_ref()?.after {
@@ -155,7 +169,7 @@ impl AppDiff {
     }
 
     /// Returns all that may happen to it, in order.
-    pub(crate) fn policies(&self) -> Vec<SyncPolicy> {
+    pub(crate) fn policies(&self, argocd: Option<Release>) -> Vec<SyncPolicy> {
         let mut policies = Vec::new();
         if self.is_deleted {
             policies.push(SyncPolicy::deletion(&self.old));
@@ -172,6 +186,14 @@ impl AppDiff {
             );
         }
         policies
+            .into_iter()
+            .map(|policy| policy.on_argocd(argocd))
+            .collect()
+    }
+
+    /// Whether it deletes what Git no longer has, without anyone syncing.
+    pub(crate) fn prunes(&self) -> bool {
+        self.is_deleted || self.policies(None).iter().any(SyncPolicy::prunes)
     }
 
     pub(crate) fn begins_to_prune(&self) -> bool {

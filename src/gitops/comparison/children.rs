@@ -1,5 +1,6 @@
 //! Passes a change on from an Application or an ApplicationSet to the Applications that it renders.
 
+use itertools::Itertools;
 use serde_json::Value;
 
 use super::{
@@ -12,7 +13,8 @@ use crate::{
         Side,
         declared::manifest::{is_application, kind, namespace},
         edit::{EditOp, FieldEdit, FieldPath},
-        fate::{Desired, ObjectOptions, fate_under},
+        fate::{Desired, Fate, ObjectOptions, fate_under},
+        installation::Release,
         json::{items, name},
     },
     gitops::{patch::verify::is_same_object, source::application::AppSource},
@@ -27,7 +29,7 @@ enum ChildChange {
     },
     Drops {
         old: Value,
-        is_deleted: bool,
+        fate: Fate,
     },
 }
 
@@ -64,14 +66,14 @@ fn is_behind(parent: &Value, child: &Value) -> bool {
         })
 }
 
-fn changes(parent: &AppDiff) -> Vec<ChildChange> {
+fn changes(parent: &AppDiff, argocd: Option<Release>) -> Vec<ChildChange> {
     let Some(after) = parent.build(Side::After) else {
         return Vec::new();
     };
     let before = parent
         .build(Side::Before)
         .map_or(&[][..], |build| &build.objects);
-    let policies = parent.policies();
+    let policies = parent.policies(argocd);
     let mut changes = Vec::new();
     for old in applications(before) {
         let new = applications(&after.objects).find(|new| is_same_object(old, new));
@@ -89,15 +91,17 @@ fn changes(parent: &AppDiff) -> Vec<ChildChange> {
             None if parent.shows_removal(old) => Desired::Removed,
             None => continue,
         };
-        let is_deleted = fate_under(&policies, Some(&options(old)), desired).is_deletion();
-        if is_deleted || new.is_none() {
+        let fate = fate_under(&policies, Some(&options(old)), desired);
+        if fate.is_deletion() || new.is_none() {
             changes.push(ChildChange::Drops {
                 old: old.clone(),
-                is_deleted,
+                fate,
             });
         }
     }
-    for new in applications(&after.objects) {
+    // An ApplicationSet updates none of the Applications that share a name.
+    let repeated = parent.repeated_names(Side::After);
+    for new in applications(&after.objects).filter(|new| !repeated.contains(&name(new))) {
         let old = applications(before)
             .find(|old| is_same_object(old, new))
             .cloned()
@@ -150,6 +154,16 @@ fn differences(path: &FieldPath, old: &Value, new: &Value, edits: &mut Vec<Field
 }
 
 impl AppDiff {
+    /// Returns the names that an ApplicationSet gives to several Applications.
+    pub(crate) fn repeated_names(&self, side: Side) -> Vec<&str> {
+        let build = self.build(side).filter(|_| self.is_set());
+        let all = applications(build.map_or(&[], |build| &build.objects));
+        all.filter(|app| doubt(app).is_none())
+            .map(name)
+            .duplicates()
+            .collect()
+    }
+
     /// Makes it the child of the Application at `parent`, which rendered it as `old` before the change.
     fn attach_to(&mut self, parent: usize, presence: Presence, old: &Value) {
         // The cluster's manifest is the best evidence of what runs, and the parent's is the next best.
@@ -185,13 +199,14 @@ impl RepoDiff {
             return Vec::new();
         }
         let mut pending = Vec::new();
-        for change in changes(&self.apps[parent]) {
+        for change in changes(&self.apps[parent], self.checkouts.argocd_version) {
             for at in self.find_or_add(parent, &change) {
                 let state = |app: &AppDiff| {
                     (
                         app.old["spec"].clone(),
                         app.new["spec"].clone(),
                         app.is_deleted,
+                        app.may_be_deleted,
                         app.has_unknown_change,
                     )
                 };
@@ -255,13 +270,15 @@ impl RepoDiff {
         self.apps[child].attach_to(parent, presence, change.old());
         match change {
             ChildChange::Applies { old, new } => self.apps[child].apply(old, new),
-            ChildChange::Drops { old, is_deleted } => self.drop_child(child, old, *is_deleted),
+            ChildChange::Drops { old, fate } => self.drop_child(child, old, *fate),
         }
     }
 
     /// Records that a parent has stopped rendering `manifest`, or deletes its Application.
-    fn drop_child(&mut self, child: usize, manifest: &Value, is_deleted: bool) {
+    fn drop_child(&mut self, child: usize, manifest: &Value, fate: Fate) {
+        let is_deleted = fate.is_deletion();
         self.apps[child].is_deleted = is_deleted;
+        self.apps[child].may_be_deleted = fate == Fate::Unknown;
         if self.is_rendered(manifest) {
             // It has moved to another parent, or its own creates it again.
             return;

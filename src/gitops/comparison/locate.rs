@@ -9,7 +9,7 @@ use crate::{
     domain::{
         BeforeAfter, ObjectRef, Side,
         declared::{
-            manifest::{kind, namespace, object_of},
+            manifest::{destination_namespace, kind, namespace, object_of},
             repo_path::is_within,
         },
         edit::FieldPath,
@@ -234,6 +234,32 @@ impl RepoDiff {
             .nth(line.saturating_sub(1))
             .unwrap_or_default()
             .into()
+    }
+
+    /// Returns the namespaces of the Applications of which [`Self::other_objects`] may lack objects.
+    pub(crate) fn opaque_namespaces(&self) -> BTreeSet<String> {
+        let head = &self.trees.after;
+        let is_plain = |source: &AppSource| {
+            let draft = head.draft();
+            let has_only_files = || {
+                let inputs = kustomize::Inputs::of(&draft, source.path(), None).unwrap_or_default();
+                inputs.charts.is_empty() && inputs.unread.is_empty()
+            };
+            self.revisions.branch.has(source)
+                && !source.chooses("plugin")
+                && !draft.has(source.path(), "Chart.yaml")
+                && has_only_files()
+        };
+        let reached = self.apps.iter().filter(|app| app.builds.is_some());
+        let near = BTreeSet::from_iter(reached.map(|app| destination_namespace(&app.new)));
+        let opaque = self.apps.iter().filter(|app| {
+            app.builds.is_none()
+                && near.contains(destination_namespace(&app.new))
+                && !AppSource::all(&app.new).iter().all(is_plain)
+        });
+        opaque
+            .map(|app| destination_namespace(&app.new).into())
+            .collect()
     }
 
     /// Returns what the Applications that were not rendered deploy, as far as the files tell. Each object

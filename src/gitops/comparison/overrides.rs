@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use crate::{
     domain::{
-        edit::{EditOp, FieldEdit, FieldPath},
+        edit::{EditOp, FieldEdit},
         json::{name, text},
     },
     gitops::{
@@ -48,7 +48,7 @@ pub(super) fn apply(
     }
     let tools: Vec<&str> = TOOLS
         .into_iter()
-        .filter(|tool| is_chosen(tool, &source.spec[tool]))
+        .filter(|tool| source.chooses(tool))
         .collect();
     if let [first, second, ..] = tools[..] {
         let message = format!("a source takes one tool, but it sets both {first} and {second}");
@@ -65,21 +65,6 @@ pub(super) fn apply(
     }
     .apply(&mut app)?;
     Ok((app, source))
-}
-
-/// Argo CD drops the settings of a tool that are all empty.
-fn is_chosen(tool: &str, settings: &Value) -> bool {
-    let is_set = |value: &Value| match value {
-        Value::Null | Value::Object(_) | Value::Array(_) => false,
-        Value::Bool(is_on) => *is_on,
-        Value::String(text) => !text.is_empty(),
-        Value::Number(_) => true,
-    };
-    settings.is_object()
-        && (tool == "plugin"
-            || FieldPath::leaves(settings)
-                .iter()
-                .any(|(_, value)| is_set(value)))
 }
 
 fn with_variables(app: &Value, source: &AppSource) -> Value {

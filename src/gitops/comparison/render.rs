@@ -13,7 +13,7 @@ use super::{
 use crate::{
     domain::{
         declared::{
-            manifest::{destination_namespace, is_custom, kind, namespace, object_of},
+            manifest::{annotation, destination_namespace, kind, namespace, object_of},
             repo_path::{is_within, join},
         },
         edit::FieldPath,
@@ -34,6 +34,8 @@ use crate::{
         },
     },
 };
+
+const GENERATE_PATHS: &str = "argocd.argoproj.io/manifest-generate-paths";
 
 pub(super) struct TreeRenderer<'a> {
     pub tree: &'a Tree,
@@ -84,6 +86,9 @@ impl TreeRenderer<'_> {
         };
         let mut paths = values_files(source, dir.as_deref());
         let Some(dir) = dir else { return paths };
+        if let Some(named) = self.plugin_inputs(app, source, &dir) {
+            return [paths, named].concat();
+        }
         let key = json!([name(app), app["spec"], source.spec]).to_string();
         let read = || {
             let (app, source) = overrides::apply(&self.tree.draft(), app, source).ok()?;
@@ -96,6 +101,36 @@ impl TreeRenderer<'_> {
         paths.extend(overrides::files(app, &dir));
         paths.push(dir);
         paths
+    }
+
+    /// Returns the paths that a plugin reads, if the configuration names them. Without its tool,
+    /// `manifest-generate-paths` does too: Argo CD renders it again only after a change to those.
+    fn plugin_inputs(&self, app: &Value, source: &AppSource, dir: &str) -> Option<Vec<String>> {
+        let declared = self.checkouts.plugin_of(source);
+        if !source.spec["plugin"].is_object()
+            || declared.is_some_and(|plugin| plugin.paths.is_empty())
+        {
+            return None;
+        }
+        let paths: Vec<String> = match declared {
+            Some(plugin) => plugin
+                .paths
+                .iter()
+                .filter_map(|path| join("", path.trim_start_matches('/')))
+                .collect(),
+            None => {
+                let written = annotation(app, GENERATE_PATHS).split(';').map(str::trim);
+                let resolve = |path: &str| match path.strip_prefix('/') {
+                    Some(from_root) => join("", from_root),
+                    None => join(dir, path),
+                };
+                written
+                    .filter(|path| !path.is_empty())
+                    .filter_map(resolve)
+                    .collect()
+            }
+        };
+        (!paths.is_empty()).then(|| paths.iter().map(|path| before_pattern(path)).collect())
     }
 
     /// Like [`Self::build_parts`], where a source that cannot be rendered leaves the whole unknown.
@@ -142,6 +177,7 @@ impl TreeRenderer<'_> {
             {
                 Ok(mut build) => {
                     if let Some(reason) = build.approximation.take() {
+                        all.is_approximate = true;
                         all.add_unrendered(reason, (place(), build.unrendered_inputs));
                     }
                     add_source(&mut all, build, app, source);
@@ -231,6 +267,9 @@ impl TreeRenderer<'_> {
             {
                 format!("{file} does not exist")
             }
+            SourceError::Yaml { ref source, .. } if source.is_limit() => {
+                return BuildError::Unknown(err.to_string());
+            }
             SourceError::Yaml { .. }
             | SourceError::Invalid { .. }
             | SourceError::Outside { .. }
@@ -303,11 +342,6 @@ fn add_source(all: &mut Build, build: Build, app: &Value, source: &AppSource) {
         if namespace(&object).is_empty() {
             object["metadata"]["namespace"] = destination_namespace(app).into();
         }
-        if !is_custom(&object)
-            && let Some(spec) = object.get_mut("spec")
-        {
-            parse_modes(spec);
-        }
         let id = (kind(&object).into(), name(&object).into());
         if build.own.as_ref().is_none_or(|own| own.contains(&id)) {
             own.insert(object_of(&object));
@@ -319,6 +353,7 @@ fn add_source(all: &mut Build, build: Build, app: &Value, source: &AppSource) {
         }
     }
     all.sources.push((source.describe(), own));
+    all.tools.extend(build.tools);
     all.templates.extend(build.templates);
     all.needs.extend(build.needs);
     all.ignored.extend(build.ignored);
@@ -354,33 +389,13 @@ fn values_files(source: &AppSource, dir: Option<&str>) -> Vec<String> {
                 None if text(path).starts_with('/') => dir.and(join("", text(path))),
                 None => join(dir?, text(path)),
             }?;
-            Some(
-                path.split('/')
-                    .take_while(|part| !part.contains(['$', '*', '?', '[']))
-                    .collect::<Vec<_>>()
-                    .join("/"),
-            )
+            Some(before_pattern(&path))
         });
     paths.collect()
 }
 
-/// Kubernetes reads `0644` as an octal number, while this program's parser leaves it a string.
-fn parse_modes(value: &mut Value) {
-    match value {
-        Value::Array(items) => items.iter_mut().for_each(parse_modes),
-        Value::Object(fields) => {
-            for (key, field) in fields {
-                let digits = if key == "defaultMode" || key == "mode" {
-                    text(field).strip_prefix('0')
-                } else {
-                    None
-                };
-                match digits.and_then(|digits| u32::from_str_radix(digits, 8).ok()) {
-                    Some(mode) => *field = mode.into(),
-                    None => parse_modes(field),
-                }
-            }
-        }
-        _ => {}
-    }
+/// Cuts a path before its first part with a pattern or a variable.
+fn before_pattern(path: &str) -> String {
+    let parts = path.split('/');
+    Vec::from_iter(parts.take_while(|part| !part.contains(['$', '*', '?', '[']))).join("/")
 }

@@ -22,7 +22,12 @@ use crate::{
     gitops::{
         error::SourceError,
         repository::git,
-        source::{application::AppSource, defects::Defect, rendering::Build, traced::read_objects},
+        source::{
+            application::AppSource,
+            defects::{Defect, syntax_error_in},
+            rendering::Build,
+            traced::read_objects,
+        },
     },
 };
 
@@ -74,7 +79,15 @@ impl RepoDiff {
                 after = unrendered(reasons.after, Side::After);
             }
             (Err(BuildError::Fails(old)), Err(BuildError::Fails(new))) => {
-                app.still_fails = self.was_there(old, new)
+                app.still_fails = self.was_there(old, new);
+                if let Some(hidden) = app
+                    .still_fails
+                    .then(|| self.hidden_error(&app, old))
+                    .flatten()
+                {
+                    app.still_fails = false;
+                    after = Err(BuildError::Fails(hidden));
+                }
             }
             (Err(BuildError::Fails(_)), _) => {
                 app.was_broken = true;
@@ -108,12 +121,22 @@ impl RepoDiff {
         let gist = |defect: &Defect| defect.message.replace(char::is_numeric, "");
         let base = self.trees.before.read(&new.file);
         let head = self.trees.after.read(&new.file);
+        // An error about a whole file is put at its first line, which then says nothing.
+        let has_line = new.line > 1 || !self.changed.contains(&new.file);
         let line = head.lines().nth(new.line.saturating_sub(1));
-        gist(old) == gist(new) || line.is_some_and(|line| base.lines().any(|old| old == line))
+        let line = line.filter(|_| has_line);
+        let is_at_same_place = old.file == new.file || !self.changed.contains(&new.file);
+        is_at_same_place && gist(old) == gist(new)
+            || line.is_some_and(|line| base.lines().any(|old| old == line))
+                && (!new.message.starts_with("invalid YAML")
+                    || syntax_error_in(&new.file, &base).is_some())
     }
 
     /// Returns what an Application rendered before the base, newest first, without the commits that do not build.
-    fn earlier_builds<'a>(&'a self, app: &'a AppDiff) -> impl Iterator<Item = (Tree, Build)> + 'a {
+    pub(super) fn earlier_builds<'a>(
+        &'a self,
+        app: &'a AppDiff,
+    ) -> impl Iterator<Item = (Tree, Build)> + 'a {
         let root = &self.revisions.root;
         let base = match &self.revisions.base {
             Version::Commit(base) => base.as_str(),
@@ -189,7 +212,8 @@ impl RepoDiff {
             let files = self
                 .changed
                 .iter()
-                .filter(|file| is_among(&dirs, file) && !file.ends_with(".md"));
+                .filter(|file| is_among(&dirs, file) && !file.ends_with(".md"))
+                .filter(|file| !self.trees.after.hides(file));
             Vec::from_iter(files.flat_map(|file| {
                 written_pvcs(file, &tree.read(file), destination_namespace(&app.old))
             }))

@@ -21,6 +21,7 @@ use crate::{
             version::{FileKind, VersionFiles},
         },
     },
+    yaml,
 };
 
 /// A file without any of these neither declares nor patches an Application, nor has the values for one.
@@ -147,11 +148,19 @@ impl Tree {
 
     /// Returns the text of a file, or an empty one.
     pub(super) fn read(&self, file: &str) -> String {
+        self.decoded(file).unwrap_or_default()
+    }
+
+    /// Whether it has a file that cannot be read, so that nothing is known to have left that file.
+    pub(super) fn hides(&self, file: &str) -> bool {
+        let is_past_limit =
+            |text: String| yaml::documents(&text).1.is_some_and(|err| err.is_limit());
+        self.has(file) && self.decoded(file).map_or(true, is_past_limit)
+    }
+
+    fn decoded(&self, file: &str) -> Result<String, SourceError> {
         let draft = self.draft();
-        draft
-            .resolve("", file)
-            .and_then(|file| draft.read(&file))
-            .unwrap_or_default()
+        draft.decoded(&draft.resolve("", file)?)
     }
 
     /// Returns what tells two versions of a file or of a submodule apart.
@@ -267,10 +276,14 @@ impl Tree {
             .get_or_init(|| self.search(&APPLICATION_WORDS))
     }
 
-    /// Spares a second search, in a tree that differs from another only in some files.
-    pub(super) fn take_search_from(&self, other: &Self, changed: &[String]) {
+    /// Searches the changed files itself, because Git finds no word in UTF-16. For the other files, it
+    /// takes the result of a tree that has the same ones, or else asks Git.
+    pub(super) fn search_changed(&self, changed: &[String], other: Option<&Self>) {
         self.application_files.get_or_init(|| {
-            let mut files = other.application_files().clone();
+            let mut files = match other {
+                Some(other) => other.application_files().clone(),
+                None => self.search(&APPLICATION_WORDS),
+            };
             for file in changed.iter().filter(|file| is_manifest_file(file)) {
                 let text = self.read(file);
                 if APPLICATION_WORDS.iter().any(|word| text.contains(word)) {

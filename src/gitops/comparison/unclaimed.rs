@@ -133,6 +133,7 @@ impl RepoDiff {
             let files = self.changed.iter();
             files
                 .filter(|file| !claimed.contains(file) && is_manifest_file(file) && tree.has(file))
+                .filter(|file| !self.trees.after.hides(file))
                 .flat_map(|file| volumes_in(tree, file, has_data))
                 .collect()
         };
@@ -281,11 +282,27 @@ impl RepoDiff {
         self.apps.extend(added);
     }
 
+    /// Whether a kustomization is new and lies apart from all that the Applications read, as a template does.
+    pub(crate) fn is_set_apart(&self, app: &AppDiff) -> bool {
+        let parents = |app: &AppDiff| -> Vec<String> {
+            let dirs = AppSource::directories(app.manifest()).into_iter();
+            dirs.map(|dir| parent(&dir).into()).collect()
+        };
+        let known = self
+            .apps
+            .iter()
+            .filter(|one| one.presence != Presence::Directory);
+        let deployed = BTreeSet::from_iter(known.flat_map(parents));
+        app.presence == Presence::Directory
+            && app.old.is_null()
+            && !deployed.is_empty()
+            && parents(app).iter().all(|dir| !deployed.contains(dir))
+    }
+
     fn has_undeclared_plugin(&self, app: &Value) -> bool {
         AppSource::all(app).iter().any(|source| {
-            let plugin = &source.spec["plugin"];
-            let mut declared = self.checkouts.plugins.iter();
-            plugin.is_object() && declared.all(|known| plugin["name"] != *known.name)
+            let declared = self.checkouts.plugin_of(source);
+            source.spec["plugin"].is_object() && declared.is_none_or(|plugin| plugin.tool.is_none())
         })
     }
 

@@ -60,6 +60,10 @@ impl RepoDiff {
         let reads_checkout = matches!(scope, AppScope::Checkout | AppScope::Everything);
         let mut new = Vec::new();
         if reads_checkout {
+            let changed = revisions
+                .head
+                .changed_since(&revisions.base, &revisions.root)?;
+            head.search_changed(&changed, None);
             new = declared::in_files(&head);
             revisions
                 .branch
@@ -174,7 +178,7 @@ impl RepoDiff {
         let mut old = if is_only_documentation {
             new.clone()
         } else {
-            base.take_search_from(head, &self.changed);
+            base.search_changed(&self.changed, Some(head));
             let mut old = declared::in_files(base);
             if new.is_empty() && scope == AppScope::Checkout {
                 self.destination = self.revisions.aim_at(
@@ -198,7 +202,8 @@ impl RepoDiff {
 
     fn render_if_reached(&self, app: &AppDiff) -> Option<AppDiff> {
         let is_generated_here = app.is_set() && sets::reads(&app.new, &self.revisions.branch);
-        let is_changed = app.is_redefined() || app.is_deleted || app.has_unknown_change;
+        let is_changed =
+            app.is_redefined() || app.is_deleted || app.may_be_deleted || app.has_unknown_change;
         if !(is_changed || is_generated_here || self.reads(&app.new, &self.changed)) {
             return None;
         }

@@ -19,7 +19,7 @@ use serde_json::Value;
 
 use self::render::TOOL;
 use super::{
-    Build,
+    Build, PluginTool,
     charts::{Output, StandIn},
     error::SourceError,
     patch::{
@@ -167,7 +167,10 @@ impl Source for Chart {
     }
 
     fn build(&self, draft: &Draft) -> Result<Build, SourceError> {
-        let mut build = Build::default();
+        let mut build = Build {
+            tools: vec![PluginTool::Helm],
+            ..Build::default()
+        };
         for (object, template) in self.with_templates(draft)? {
             build
                 .templates

@@ -19,6 +19,7 @@ use crate::{
         helm::Chart,
         repository::draft::Draft,
         source::{
+            application::PluginTool,
             defects::{Defect, syntax_error_in},
             rendering::Build,
             target::kind,
@@ -67,8 +68,12 @@ pub(in crate::gitops) fn build(
     };
     let mut build = Build {
         needs: inputs.needs(draft),
+        tools: vec![PluginTool::Kustomize],
         ..Build::default()
     };
+    build
+        .tools
+        .extend((!inputs.charts.is_empty()).then_some(PluginTool::Helm));
     let reason = match result {
         Ok(objects) => {
             if fetches || !inputs.charts.is_empty() {

@@ -3,10 +3,10 @@
 use serde_json::Value;
 
 use crate::{
-    domain::json::text,
+    domain::{installation::matches, json::text},
     gitops::{
         error::SourceError,
-        repository::draft::{Draft, child},
+        repository::draft::{Draft, child, yaml_error},
         source::{
             defects::{Defect, HEADER, defect_in},
             rendering::Build,
@@ -49,7 +49,7 @@ fn has_header(contents: &str) -> bool {
 
 /// Whether a file parses, and each of its documents names its type. Argo CD then applies it, even without metadata.
 fn has_only_objects(contents: &str) -> bool {
-    let (documents, error) = yaml::documents(contents.trim_start_matches('\u{feff}'));
+    let (documents, error) = yaml::documents(contents);
     let mut written = documents.iter().filter(|document| !document.is_null());
     error.is_none()
         && written.all(|document| document["apiVersion"].is_string() && !kind(document).is_empty())
@@ -61,7 +61,7 @@ pub(super) fn trace(draft: &Draft, dir: &str, options: &Value) -> Result<Vec<Tra
         .iter()
         .filter(|file| is_manifest_file(file))
     {
-        let contents = draft.read(file)?;
+        let contents = draft.decoded(file)?;
         if has_header(&contents) && !contents.contains(SKIP_MARKER) {
             objects.extend(read_objects(draft, file)?);
         }
@@ -69,54 +69,65 @@ pub(super) fn trace(draft: &Draft, dir: &str, options: &Value) -> Result<Vec<Tra
     Ok(objects)
 }
 
-/// A defect fails the source if its file mentions `apiVersion`, `kind` and `metadata`, or holds only objects. Argo CD
-/// skips any other file.
+/// Fails with the first of its files that does.
 pub(super) fn build(draft: &Draft, files: &[String]) -> Result<Build, SourceError> {
     let mut build = Build::default();
     for file in files {
-        let contents = draft.read(file)?;
+        let contents = draft.decoded(file)?;
         if !is_manifest_file(file) {
             build.add_unrendered(
                 format!("{file} is Jsonnet, which is not rendered"),
                 &contents,
             );
-            continue;
-        }
-        if contents.contains(SKIP_MARKER) {
-            continue;
-        }
-        if let Some(message) = fatal_defect(file, &contents) {
-            return Err(SourceError::Defect(Defect {
-                file: file.clone(),
-                line: 1,
-                message: message.into(),
-            }));
-        }
-        match defect_in(file, &contents) {
-            Some(defect) if has_header(&contents) || has_only_objects(&contents) => {
-                return Err(SourceError::Defect(defect));
-            }
-            Some(defect) => build.ignored.push(defect),
-            None if !has_header(&contents) => {}
-            None => {
-                // This reports a syntax error.
-                draft.documents(file)?;
-                let (documents, _) = yaml::manifests(contents.trim_start_matches('\u{feff}'));
-                build.objects.extend(
-                    documents
-                        .into_iter()
-                        .filter(|document| !kind(document).is_empty()),
-                );
-            }
+        } else if !contents.contains(SKIP_MARKER) {
+            add_file(&mut build, file, &contents)?;
         }
     }
     Ok(build)
 }
 
+/// A defect fails the source if the file mentions `apiVersion`, `kind` and `metadata`, or holds only objects.
+/// Argo CD skips any other file.
+fn add_file(build: &mut Build, file: &str, contents: &str) -> Result<(), SourceError> {
+    let at = |line, message: &str| Defect {
+        file: file.into(),
+        line,
+        message: message.into(),
+    };
+    if let Some(message) = fatal_defect(file, contents) {
+        return Err(SourceError::Defect(at(1, message)));
+    }
+    match defect_in(file, contents) {
+        Some(defect) if has_header(contents) || has_only_objects(contents) => {
+            Err(SourceError::Defect(defect))
+        }
+        Some(defect) => {
+            let message = format!("Argo CD skips this file: {}", defect.message);
+            build.ignored.push(at(defect.line, &message));
+            Ok(())
+        }
+        None if !has_header(contents) => Ok(()),
+        None => {
+            let (documents, error) = yaml::manifests(contents);
+            if let Some(err) = error {
+                return Err(yaml_error(file)(yaml::edit::Error::Parse(err)));
+            }
+            let objects = documents.into_iter();
+            build
+                .objects
+                .extend(objects.filter(|document| !kind(document).is_empty()));
+            let skipped = "Argo CD skips what follows `...` up to the next `---`";
+            let end = yaml::early_end(contents);
+            build.ignored.extend(end.map(|line| at(line, skipped)));
+            Ok(())
+        }
+    }
+}
+
 /// Finds a file that is no manifest, and that Argo CD does not pass over.
 fn fatal_defect(file: &str, contents: &str) -> Option<&'static str> {
     if file.ends_with(".json") {
-        let parsed = serde_json::from_str::<Value>(contents.trim_start_matches('\u{feff}'));
+        let parsed = serde_json::from_str::<Value>(contents);
         return (!parsed.is_ok_and(|value| value.is_object())).then_some(
             "expected one JSON object, as Argo CD reads every .json file in the directory",
         );
@@ -146,18 +157,4 @@ fn list(
         }
     }
     Ok(files)
-}
-
-/// Matches a glob in which `*` also matches `/`, and `{a,b}` gives alternatives.
-fn matches(pattern: &str, path: &str) -> bool {
-    if let Some((head, tail)) = pattern.split_once('}')
-        && let Some((head, choices)) = head.rsplit_once('{')
-    {
-        let mut choices = choices.split(',');
-        return choices.any(|choice| matches(&format!("{head}{choice}{tail}"), path));
-    }
-    if pattern.contains("**") {
-        return matches(&pattern.replace("**", "*"), path);
-    }
-    glob::Pattern::new(pattern).is_ok_and(|pattern| pattern.matches(path))
 }

@@ -90,13 +90,9 @@ pub(in crate::gitops) fn open(
 /// Returns the tool that Argo CD chooses for a source without a plugin: the one that the source configures,
 /// or else the one whose files are in its directory.
 pub(in crate::gitops) fn tool_for(draft: &Draft, source: &AppSource, dir: &str) -> PluginTool {
-    let options = &source.spec["directory"];
-    let is_directory = options["recurse"] == true
-        || !text(&options["include"]).is_empty()
-        || !text(&options["exclude"]).is_empty();
-    if source.spec["helm"].is_object() {
+    if source.chooses("helm") {
         PluginTool::Helm
-    } else if is_directory {
+    } else if source.chooses("directory") {
         PluginTool::Manifests
     } else if kustomize::file_in(draft, dir).is_some() {
         PluginTool::Kustomize
@@ -154,17 +150,22 @@ fn through_plugin(
     dir: String,
 ) -> Result<Origin, SourceError> {
     let name = text(&source.spec["plugin"]["name"]);
-    let Some(plugin) = checkouts.plugins.iter().find(|plugin| plugin.name == name) else {
-        let tool = match kustomize::file_in(&draft, &dir) {
-            Some(_) => "kustomize",
-            None if draft.is_file(&child(&dir, "Chart.yaml")) => "helm",
-            None => "manifests",
+    let declared = checkouts.plugin_of(source);
+    let Some((plugin, tool)) = declared.and_then(|plugin| Some((plugin, plugin.tool?))) else {
+        let likely = match kustomize::file_in(&draft, &dir) {
+            Some(_) => Some("kustomize"),
+            None => draft.is_file(&child(&dir, "Chart.yaml")).then_some("helm"),
         };
-        let reason = format!(
-            "a config management plugin renders it; if that only runs {tool:?} and fills in \
-             secrets, add a [[plugin]] table with name = {name:?} and runs = {tool:?} to the \
-             configuration"
-        );
+        let advice = match likely {
+            Some(tool) => format!(
+                "; if that only runs {tool:?} and fills in secrets, add a [[plugin]] table with name = {name:?} and runs = {tool:?} to the configuration"
+            ),
+            None if declared.is_some() => String::new(),
+            None => format!(
+                "; a [[plugin]] table with name = {name:?} in the configuration can name the tool that it runs, or the paths that it reads"
+            ),
+        };
+        let reason = format!("a config management plugin renders it{advice}");
         return Err(untraceable(source, &reason));
     };
     let of_files = |draft, manifests: Manifests| Origin {
@@ -173,7 +174,7 @@ fn through_plugin(
         app_source: Some(source.clone()),
         notes: Vec::new(),
     };
-    let mut origin = match plugin.tool {
+    let mut origin = match tool {
         PluginTool::Helm => Chart::in_git(checkouts, draft, source, Some(plugin))?.into(),
         PluginTool::Kustomize => {
             let overrides = None;

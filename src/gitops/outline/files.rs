@@ -130,7 +130,8 @@ fn contents(checkout: &Checkout, path: &str, unread: &mut Vec<String>) -> Option
         unread.push(path.to_owned());
         return None;
     };
-    Some(String::from_utf8_lossy(&bytes).into_owned())
+    let (text, ..) = encoding_rs::UTF_8.decode(&bytes);
+    Some(text.into_owned())
 }
 
 /// Returns the items of a List, or else the document.

@@ -52,7 +52,7 @@ pub(crate) fn merge_key(manifest: &Value, key: &str) -> Option<&'static str> {
 }
 
 /// Whether the server leaves this value out.
-pub(in crate::gitops) fn is_empty(value: &Value) -> bool {
+pub(crate) fn is_empty(value: &Value) -> bool {
     match value {
         Value::Null | Value::Bool(false) => true,
         Value::Bool(true) => false,

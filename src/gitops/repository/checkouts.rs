@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use super::{checkout::Checkout, draft::Draft, git::GitError};
 use crate::{
-    domain::edit::FieldPath,
+    domain::{edit::FieldPath, installation::Release, json::text},
     gitops::{
         cache::BuildCache,
         charts::{ChartCache, Workspace},
@@ -36,9 +36,18 @@ pub(crate) struct Checkouts {
     pub api_versions: Arc<[String]>,
     /// The version of Kubernetes that a chart is told of, or `""`.
     pub kube_version: String,
+    /// The version of Argo CD, which decides whether an Application prunes its children.
+    pub argocd_version: Option<Release>,
 }
 
 impl Checkouts {
+    /// Returns what the configuration declares about the plugin of a source.
+    pub(in crate::gitops) fn plugin_of(&self, source: &AppSource) -> Option<&Plugin> {
+        let plugin = &source.spec["plugin"];
+        let mut declared = self.plugins.iter();
+        declared.find(|known| plugin.is_object() && text(&plugin["name"]) == known.name)
+    }
+
     /// Starts a draft that can use the chart cache.
     pub(in crate::gitops) fn draft(&self, checkout: Checkout, application: &Value) -> Draft {
         let mut draft = Draft::new(checkout, Some(application));

@@ -2,6 +2,7 @@
 
 use std::{cell::RefCell, collections::BTreeMap, io, path::Path, sync::Arc};
 
+use encoding_rs::UTF_8;
 use serde_json::Value;
 
 use super::{
@@ -217,11 +218,26 @@ impl Draft {
         }
     }
 
+    /// Returns a file as Argo CD decodes it: UTF-16 if its byte order mark says so, and else UTF-8, in which
+    /// invalid bytes are replaced. Unlike that of [`Self::read`], such a text cannot be written back.
+    pub(in crate::gitops) fn decoded(&self, file: &str) -> Result<String, SourceError> {
+        if matches!(self.reading, Reading::Within(_)) || self.change(file).is_some() {
+            return self.read(file);
+        }
+        let bytes = self.checkout.contents(file);
+        let bytes = bytes.map_err(|source| SourceError::Read {
+            file: file.into(),
+            source,
+        })?;
+        let (text, ..) = UTF_8.decode(&bytes);
+        Ok(text.into_owned())
+    }
+
     pub(in crate::gitops) fn documents(&self, file: &str) -> Result<Vec<Value>, SourceError> {
         if let Reading::Parsed(documents) = &self.reading {
             return Ok(documents.get(file).cloned().unwrap_or_default());
         }
-        let text = self.read(file)?;
+        let text = self.decoded(file)?;
         let short = self.builds.shortened(&text);
         let documents = yaml::edit::documents(short.as_deref().unwrap_or(&text));
         let mut documents = documents.map_err(yaml_error(file))?;
@@ -312,7 +328,7 @@ impl Draft {
 
     fn lines(&self, file: &str) -> Arc<Lines> {
         let index = || {
-            let text = self.read(file).unwrap_or_default();
+            let text = self.decoded(file).unwrap_or_default();
             Arc::new(Lines::of(
                 self.builds.shortened(&text).as_deref().unwrap_or(&text),
             ))

@@ -11,12 +11,15 @@ use crate::{
     text::git_url::without_credentials,
 };
 
-/// A config management plugin that only runs a known tool, as the configuration declares.
+/// A config management plugin, as the configuration declares.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Plugin {
     /// Empty for the plugin of sources that name none.
     pub name: String,
-    pub tool: PluginTool,
+    /// The tool, if it runs nothing else.
+    pub tool: Option<PluginTool>,
+    /// All that it reads, if that is known.
+    pub paths: Vec<String>,
     /// The values files that it passes to Helm, if they exist.
     pub value_files: Vec<String>,
     /// The variable of the source's `plugin.env` that it passes to Helm as values, or `""`.
@@ -105,6 +108,18 @@ impl AppSource {
         let url = text(&self.spec["repoURL"]).trim_end_matches('/');
         url.rsplit_once('/')
             .filter(|(registry, _)| registry.starts_with("oci://"))
+    }
+
+    /// Whether it selects a tool. Argo CD drops the settings of a tool that are all empty.
+    pub(in crate::gitops) fn chooses(&self, tool: &str) -> bool {
+        let is_set = |(_, value): &(FieldPath, &Value)| match value {
+            Value::Null | Value::Object(_) | Value::Array(_) => false,
+            Value::Bool(is_on) => *is_on,
+            Value::String(text) => !text.is_empty(),
+            Value::Number(_) => true,
+        };
+        let settings = &self.spec[tool];
+        settings.is_object() && (tool == "plugin" || FieldPath::leaves(settings).iter().any(is_set))
     }
 
     /// Whether it renders nothing, and only lends its files to other sources.

@@ -30,14 +30,11 @@ pub(crate) fn mistyped_in(file: &str, text: &str) -> Option<Defect> {
 
 /// Returns the syntax error of any YAML file, such as one with values for a chart.
 pub(in crate::gitops) fn syntax_error_in(file: &str, text: &str) -> Option<Defect> {
-    let (_, err) = yaml::documents(text.trim_start_matches('\u{feff}'));
-    let err = err?;
-    let line = err
-        .location()
-        .and_then(|place| usize::try_from(place.line()).ok());
+    let (_, err) = yaml::documents(text);
+    let err = err.filter(|err| !err.is_limit())?;
     Some(Defect {
         file: file.into(),
-        line: line.unwrap_or(1),
+        line: err.line,
         message: format!("invalid YAML: {err}"),
     })
 }
@@ -73,18 +70,9 @@ fn find(file: &str, text: &str, with_syntax: bool) -> Option<Defect> {
             "expected a space, but found a no-break space (U+00A0)".into(),
         )
     };
-    let (documents, error) = yaml::documents(text.trim_start_matches('\u{feff}'));
-    if let Some(err) = error {
-        let line = err
-            .location()
-            .and_then(|place| usize::try_from(place.line()).ok());
-        return no_break_space().or_else(|| {
-            if with_syntax {
-                at(line.unwrap_or(1), format!("invalid YAML: {err}"))
-            } else {
-                None
-            }
-        });
+    let (documents, error) = yaml::documents(text);
+    if error.is_some() {
+        return no_break_space().or_else(|| with_syntax.then(|| syntax_error_in(file, text))?);
     }
     documents.iter().enumerate().find_map(|(index, document)| {
         let mut keys = document.as_object()?.keys().map(String::as_str);

@@ -8,6 +8,7 @@ pub(super) mod rendering;
 pub(super) mod target;
 pub(super) mod tool;
 pub(super) mod traced;
+pub(super) mod versions;
 
 use serde_json::Value;
 

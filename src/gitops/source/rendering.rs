@@ -7,8 +7,11 @@ use std::{
 
 use serde_json::Value;
 
-use super::{defects::Defect, target::Identity};
-use crate::{domain::ObjectRef, gitops::error::SourceError};
+use super::{application::PluginTool, defects::Defect, target::Identity};
+use crate::{
+    domain::{ObjectRef, installation::Settings},
+    gitops::error::SourceError,
+};
 
 /// A program and the arguments with which it renders a kustomization.
 pub(in crate::gitops) type Renderer = (&'static str, &'static str);
@@ -41,6 +44,10 @@ pub(crate) struct Build {
     pub(in crate::gitops) templates: Vec<(ObjectRef, String)>,
     /// Why Argo CD may render more, or something else.
     pub approximation: Option<String>,
+    /// Whether some of the objects were not rendered as Argo CD does. Otherwise only whole sources are missing.
+    pub is_approximate: bool,
+    /// The programs that render it.
+    pub(in crate::gitops) tools: Vec<PluginTool>,
     /// A hash of what decides the part that was not rendered.
     pub(in crate::gitops) unrendered_inputs: u64,
     /// The sources whose own files were read, each with the objects of those files.
@@ -82,6 +89,13 @@ impl BuildOption {
         match self {
             Self::Helm => "--enable-helm",
             Self::OutsideFiles => "--load-restrictor LoadRestrictionsNone",
+        }
+    }
+
+    pub(crate) const fn is_set_in(self, settings: &Settings) -> bool {
+        match self {
+            Self::Helm => settings.enables_helm,
+            Self::OutsideFiles => settings.loads_outside_files,
         }
     }
 

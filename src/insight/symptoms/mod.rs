@@ -24,6 +24,7 @@ use crate::{
         App, Claim, CompactSort, ConditionStatus, Conditions, ContainerState, Health, Kind,
         ObjectRef, Pod, Profile, SyncStatus, Time, Vm, counted,
     },
+    insight::installation::starved_services,
     insight::volumes::released::{is_deleted_in_use, is_journal_only, released_volumes, successor},
     inventory::Inventory,
 };
@@ -66,6 +67,14 @@ pub fn symptoms(inventory: &Inventory, profile: &Profile, now: Time) -> Vec<Symp
             .iter()
             .filter_map(|app| app_symptom(inventory, app)),
     );
+    for app in inventory.apps.iter() {
+        let starved = starved_services(inventory, app).into_iter();
+        found.extend(starved.map(|(service, warning)| Symptom {
+            why: warning.message.to_string(),
+            since: warning.since.time(),
+            ..symptom(Level::Critical, service.reference(), "no endpoints")
+        }));
+    }
     found.extend(inventory.vms.iter().filter_map(|vm| vm_symptom(vm, now)));
     platform::all(inventory, now, &mut found);
     lost_volumes(inventory, &mut found);

@@ -111,6 +111,12 @@ impl Role {
 
 /// Whether a ClusterRoleBinding gives a ServiceAccount what the spec of a SubjectAccessReview asks for.
 pub(super) fn is_granted(world: &World, review: &Value) -> bool {
+    // The lab's Argo CD applies everything. Like that of OpenShift GitOps, it needs a binding for admission policies.
+    if text(review, "/user").ends_with("application-controller")
+        && text(review, "/resourceAttributes/group") != "admissionregistration.k8s.io"
+    {
+        return true;
+    }
     let list = |value: &Value| value.as_array().cloned().unwrap_or_default();
     let is_subject = |subject: &Value| {
         let namespace = text(subject, "/namespace");

@@ -16,7 +16,7 @@ pub(super) enum RenderError {
     #[error("{0}: no such file or directory")]
     Missing(String),
     #[error("{0}: {1}")]
-    Yaml(String, #[source] Box<crate::yaml::Error>),
+    Yaml(String, #[source] crate::yaml::ReadError),
     #[error("{0}: the lab supports only namespace, resources and strategic merge patches: {1}")]
     Unsupported(String, #[source] Box<crate::yaml::Error>),
     #[error("{0}: a patch matches no resource")]
@@ -118,7 +118,7 @@ fn read<'f>(files: &'f Files, file: &str) -> Result<&'f String, RenderError> {
 fn parse(file: &str, body: &str) -> Result<Vec<Value>, RenderError> {
     match crate::yaml::documents(body) {
         (documents, None) => Ok(documents),
-        (_, Some(err)) => Err(RenderError::Yaml(file.into(), err.into())),
+        (_, Some(err)) => Err(RenderError::Yaml(file.into(), err)),
     }
 }
 

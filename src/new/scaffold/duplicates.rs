@@ -21,7 +21,7 @@ pub(super) fn objects_in(files: &[NewFile]) -> Result<Vec<Value>, ScaffoldError>
     for file in files {
         match yaml::documents(&file.text) {
             (documents, None) => objects.extend(documents),
-            (_, Some(err)) => return Err(Box::new(err).into()),
+            (_, Some(err)) => return Err(err.into()),
         }
     }
     Ok(objects)

@@ -40,5 +40,5 @@ pub(crate) enum ScaffoldError {
     #[error("template: {0}")]
     Template(#[from] minijinja::Error),
     #[error("a template does not render as YAML: {0}")]
-    Yaml(#[from] Box<yaml::Error>),
+    Yaml(#[from] yaml::ReadError),
 }

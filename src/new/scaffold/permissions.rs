@@ -10,48 +10,15 @@ use serde_json::{Value, json};
 
 use super::{Scaffold, ScaffoldError, Site, kinds, template::template};
 use crate::{
-    domain::{ApiKind, json::text},
+    domain::{
+        installation::{
+            GITOPS_CONTROLLER, MANAGED_BY, OPENSHIFT_GITOPS, may_write_as_admin,
+            may_write_everywhere,
+        },
+        json::text,
+    },
     gate::new_files::NewFile,
 };
-
-/// The namespace of the default instance.
-pub(super) const OPENSHIFT_GITOPS: &str = "openshift-gitops";
-/// The ServiceAccount of its controller.
-const CONTROLLER: &str = "openshift-gitops-argocd-application-controller";
-/// The label that makes an instance of OpenShift GitOps an admin of a namespace.
-const MANAGED_BY: &str = "argocd.argoproj.io/managed-by";
-/// Stands for every resource of an API group.
-const ALL: &str = "*";
-
-/// What the controller may write in the whole cluster: API groups, each with its resources.
-#[rustfmt::skip]
-const EVERYWHERE: &[(&str, &str)] = &[
-    ("", "configmaps namespaces persistentvolumeclaims persistentvolumes"),
-    ("config.openshift.io", ALL),
-    ("console.openshift.io", ALL),
-    ("machine.openshift.io", ALL),
-    ("machineconfiguration.openshift.io", ALL),
-    ("operator.openshift.io", ALL),
-    ("operators.coreos.com", ALL),
-    ("rbac.authorization.k8s.io", ALL),
-    ("storage.k8s.io", ALL),
-    ("user.openshift.io", ALL),
-];
-/// What it may write in a labelled namespace. KubeVirt and External Secrets add their kinds to the
-/// `admin` role.
-#[rustfmt::skip]
-const AS_ADMIN: &[(&str, &str)] = &[
-    ("", "pods secrets serviceaccounts services"),
-    ("apps", "daemonsets deployments replicasets statefulsets"),
-    ("autoscaling", ALL),
-    ("batch", ALL),
-    ("external-secrets.io", "externalsecrets"),
-    ("kubevirt.io", "virtualmachines"),
-    ("monitoring.coreos.com", ALL),
-    ("networking.k8s.io", "ingresses networkpolicies"),
-    ("policy", "poddisruptionbudgets"),
-    ("route.openshift.io", "routes"),
-];
 
 /// The names of objects, by API group and resource.
 type Rules<'a> = BTreeMap<(String, String), BTreeSet<&'a str>>;
@@ -85,7 +52,7 @@ impl<'a> Missing<'a> {
             let kind = kinds::of(site, objects, object);
             let place = text(&object["metadata"]["namespace"]);
             let is_own = kind.namespaced && (place.is_empty() || place == namespace);
-            if lists(EVERYWHERE, &kind) || (is_own && lists(AS_ADMIN, &kind)) {
+            if may_write_everywhere(&kind) || (is_own && may_write_as_admin(&kind)) {
                 continue;
             }
             let rules = match (is_own, kind.namespaced) {
@@ -162,19 +129,13 @@ impl<'a> Missing<'a> {
     }
 }
 
-fn lists(table: &[(&str, &str)], kind: &ApiKind) -> bool {
-    table.iter().any(|(group, resources)| {
-        let mut resources = resources.split(' ');
-        *group == kind.group && resources.any(|one| one == ALL || one == kind.plural)
-    })
-}
-
 /// Returns the file of a binding that makes the controller a cluster admin.
 fn cluster_admin_binding(site: Site<'_>) -> Option<&str> {
     let binding = site.declared("ClusterRoleBinding").find(|binding| {
         let mut subjects = binding.items("/subjects").iter();
         binding.text("/roleRef/name") == Some("cluster-admin")
-            && subjects.any(|one| one["name"] == CONTROLLER && one["namespace"] == OPENSHIFT_GITOPS)
+            && subjects
+                .any(|one| one["name"] == GITOPS_CONTROLLER && one["namespace"] == OPENSHIFT_GITOPS)
     });
     binding.map(|binding| binding.file.as_str())
 }
@@ -203,7 +164,7 @@ fn render(
         "roles": roles,
         "synced": is_synced,
         "server_side": is_server_side,
-        "controller": {"name": CONTROLLER, "namespace": OPENSHIFT_GITOPS},
+        "controller": {"name": GITOPS_CONTROLLER, "namespace": OPENSHIFT_GITOPS},
     }))?;
     let path = template.file.to_owned();
     Ok(NewFile { path, text })

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use super::{Syntax, permissions::OPENSHIFT_GITOPS};
+use super::Syntax;
 use crate::{
-    domain::{Declared, Documents, Profile},
+    domain::{Declared, Documents, Profile, installation::OPENSHIFT_GITOPS},
     inventory::Inventory,
 };
 

@@ -12,11 +12,12 @@ use crate::{
 pub(crate) fn checkouts_of(ctx: &Ctx, repo: Option<PathBuf>) -> Checkouts {
     let plugins = ctx.config.plugin.iter().map(|plugin| Plugin {
         name: plugin.name.clone(),
-        tool: match plugin.runs {
+        paths: plugin.paths.clone(),
+        tool: plugin.runs.map(|runs| match runs {
             PluginRuns::Kustomize => PluginTool::Kustomize,
             PluginRuns::Helm => PluginTool::Helm,
             PluginRuns::Manifests => PluginTool::Manifests,
-        },
+        }),
         value_files: plugin.value_files.clone(),
         values_variable: plugin.values_variable.clone(),
     });

@@ -5,6 +5,11 @@ use std::path::Path;
 use secrecy::SecretString;
 use serde::Deserialize;
 
+/// Where the `argocd` command stores its logins. It takes the first file that exists.
+pub(crate) const CLI_FILES: [&str; 2] = ["~/.argocd/config", "~/.config/argocd/config"];
+/// The server of a context for `--core`, which follows the kubeconfig.
+const CORE_SERVER: &str = "kubernetes";
+
 /// An error in reading a token from the file. It never contains a token.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum CliConfigError {
@@ -137,6 +142,20 @@ fn token_of(
         .and_then(|user| user.auth_token)
         .map(SecretString::from)
         .ok_or_else(|| CliConfigError::NoToken(name.to_owned(), found.user.clone()))
+}
+
+/// Returns the server of the current context in a file, unless the kubeconfig decides it.
+pub(crate) fn cli_server(path: &Path) -> Option<String> {
+    let file: File = crate::yaml::from_str(&crate::text_file::read(path).ok()?).ok()?;
+    let mut contexts = file.contexts.into_iter();
+    let current = contexts.find(|context| context.name == file.current_context)?;
+    (current.server != CORE_SERVER).then_some(current.server)
+}
+
+/// Whether two URLs have the same host and port.
+pub(crate) fn is_same_server(one: &str, other: &str) -> bool {
+    let [one, other] = [one, other].map(address);
+    one.split('/').next() == other.split('/').next()
 }
 
 /// Returns the host and port, without the scheme and the default port.

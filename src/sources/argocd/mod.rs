@@ -32,7 +32,7 @@ use feed::read;
 
 pub(crate) use captured::manifest;
 pub(crate) use captured::{Captured, capture};
-pub(crate) use cli_config::cli_token;
+pub(crate) use cli_config::{CLI_FILES, cli_server, cli_token, is_same_server};
 pub(crate) use client::ArgoError;
 pub use details::details;
 pub use settings::{ArgoSettings, Credentials, Session};
@@ -72,6 +72,13 @@ pub async fn session_token(settings: &ArgoSettings) -> Result<SecretString, Argo
     let client = Client::new(settings)?;
     client.log_in().await?;
     client.token().ok_or(ArgoError::NoToken)
+}
+
+/// Returns the versions of Argo CD and of its tools. The latter need a login.
+pub(crate) async fn versions(settings: &ArgoSettings) -> Result<Value, ArgoError> {
+    let client = Client::new(settings)?;
+    client.log_in().await?;
+    client.get_once("/version", &[]).await
 }
 
 /// Measures a request for the version, on a new connection. Returns `None` if it fails.

@@ -37,7 +37,7 @@ fn split_documents(text: &str) -> impl Iterator<Item = &str> {
 }
 
 fn convert_with_full_parser(text: &str) -> Result<Vec<String>, crate::yaml::Error> {
-    match crate::yaml::documents(text) {
+    match crate::yaml::stream(text) {
         (_, Some(err)) => Err(err),
         (documents, None) => Ok(documents.iter().map(ToString::to_string).collect()),
     }

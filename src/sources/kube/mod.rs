@@ -17,6 +17,7 @@ mod translate;
 mod watch;
 mod wire;
 
+pub(crate) use client::access_review::Permission;
 pub(crate) use client::kubeconfig::server_of;
 pub use client::kubeconfig::{ConnectError, KubeSettings};
 pub(crate) use client::kubeconfig::{KubeconfigRef, context_name, contexts, pointer};

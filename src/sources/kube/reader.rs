@@ -8,6 +8,7 @@ use kube::client::Body;
 use serde_json::Value;
 
 use super::{
+    Permission,
     client::{
         access_review::account_may,
         discovery::{Served, discover},
@@ -290,11 +291,11 @@ impl KubeReader {
             .ok_or_else(|| ReaderError::Missing(reference.clone()))
     }
 
-    /// Whether a ServiceAccount has a permission in the whole cluster: a verb, an API group and a resource.
+    /// Whether a ServiceAccount has a permission.
     pub(crate) async fn account_may(
         &self,
         account: &Key,
-        permission: (&str, &str, &str),
+        permission: Permission<'_>,
     ) -> Result<bool, ReaderError> {
         Ok(account_may(&self.getter, account, permission).await?)
     }

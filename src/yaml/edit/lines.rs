@@ -1,11 +1,20 @@
 //! An index from the fields of a file to their lines.
 
+use libyaml_safer::{EventData, ScalarStyle, SequenceStyle};
 use rustc_hash::FxHashMap;
 use serde_json::Value;
-use serde_saphyr::granit_parser::{Event, Marker, Parser, ScalarStyle, StructureStyle};
 
 use super::BOM;
-use crate::domain::edit::{FieldPath, PathStep};
+use crate::{
+    domain::edit::{FieldPath, PathStep},
+    yaml::{
+        limits::MAX_DEPTH,
+        reader::{
+            events::{Event, Events},
+            parts,
+        },
+    },
+};
 
 /// The lines of a file's fields. It takes one pass over the text, however many are looked up.
 #[derive(Debug, Default)]
@@ -26,43 +35,53 @@ struct Node {
 enum Content {
     Scalar(String, ScalarStyle),
     Mapping(FxHashMap<String, usize>),
-    List(Vec<usize>, StructureStyle),
+    List(Vec<usize>, SequenceStyle),
     Alias,
 }
 
 impl Lines {
-    /// Indexes a text up to its first syntax error.
+    /// Indexes a text. A document is indexed up to its first syntax error.
     pub(crate) fn of(text: &str) -> Self {
         let text = text.trim_start_matches(BOM);
         let rows: Vec<&str> = text.lines().collect();
         let mut index = Self::default();
+        for part in parts(text).map_while(Result::ok) {
+            index.add_document(Events::of(&part), &rows);
+        }
+        index
+    }
+
+    fn add_document(&mut self, events: Events<'_>, rows: &[&str]) {
         // Each open collection, with the key that waits for its value.
         let mut open: Vec<(usize, Option<usize>)> = Vec::new();
-        for (event, span) in Parser::new_from_str(text).map_while(Result::ok) {
-            let content = match event {
-                Event::Scalar { value, style, .. } => Content::Scalar(value.into_owned(), style),
-                Event::MappingStart { .. } => Content::Mapping(FxHashMap::default()),
-                Event::SequenceStart { style, .. } => Content::List(Vec::new(), style),
-                Event::Alias { .. } => Content::Alias,
-                Event::MappingEnd { .. } | Event::SequenceEnd { .. } => {
+        for Event {
+            data,
+            mut line,
+            column,
+        } in events.map_while(Result::ok)
+        {
+            let content = match data {
+                EventData::Scalar { value, style, .. } => Content::Scalar(value, style),
+                EventData::MappingStart { .. } => Content::Mapping(FxHashMap::default()),
+                EventData::SequenceStart { style, .. } => Content::List(Vec::new(), style),
+                EventData::Alias { .. } => Content::Alias,
+                _ => {
                     open.pop();
                     continue;
                 }
-                _ => continue,
             };
-            let id = index.nodes.len();
-            let mut line = span.start.line();
+            let id = self.nodes.len();
             match open.last_mut() {
                 None if content.is_null() => {}
-                None => index.roots.push(id),
+                None => self.roots.push(id),
                 Some((parent, waiting)) => {
-                    let key = waiting.take().map(|key| &index.nodes[key]);
+                    let key = waiting.take().map(|key| &self.nodes[key]);
                     let key = key.map(|key| (key.line, key.content.text().to_owned()));
-                    match (&mut index.nodes[*parent].content, key) {
+                    match (&mut self.nodes[*parent].content, key) {
                         (Content::List(items, style), _) => {
                             items.push(id);
-                            if *style == StructureStyle::Block {
-                                line = dash_line(&rows, span.start);
+                            if *style == SequenceStyle::Block {
+                                line = dash_line(rows, line, column);
                             }
                         }
                         (Content::Mapping(fields), Some((key_line, key))) => {
@@ -76,9 +95,11 @@ impl Lines {
             if matches!(content, Content::Mapping(_) | Content::List(..)) {
                 open.push((id, None));
             }
-            index.nodes.push(Node { line, content });
+            self.nodes.push(Node { line, content });
+            if open.len() > MAX_DEPTH {
+                return;
+            }
         }
-        index
     }
 
     /// Returns the line, from 1, of a field or of its nearest parent that exists.
@@ -89,7 +110,7 @@ impl Lines {
     /// Returns the text of a field that is a `|` scalar, and so starts on the next line.
     pub(crate) fn literal(&self, document: usize, path: &FieldPath) -> Option<&str> {
         match &self.nearest(document, path)?.content {
-            Content::Scalar(text, ScalarStyle::Literal { .. }) => Some(text),
+            Content::Scalar(text, ScalarStyle::Literal) => Some(text),
             _ => None,
         }
     }
@@ -125,7 +146,20 @@ impl Lines {
 
     fn field(&self, parent: &Node, key: &str) -> Option<&Node> {
         match &parent.content {
-            Content::Mapping(fields) => Some(&self.nodes[*fields.get(key)?]),
+            Content::Mapping(fields) => {
+                // Kubernetes reads the key `on` as "true".
+                let wanted = key.parse().ok().map(Value::Bool);
+                let spelt_otherwise = || {
+                    let wanted = wanted?;
+                    let is_it =
+                        |name: &str| crate::yaml::manifests(name).0.first() == Some(&wanted);
+                    fields
+                        .iter()
+                        .find(|(name, _)| is_it(name))
+                        .map(|(_, id)| id)
+                };
+                Some(&self.nodes[*fields.get(key).or_else(spelt_otherwise)?])
+            }
             _ => None,
         }
     }
@@ -140,19 +174,19 @@ impl Content {
     }
 
     fn is_null(&self) -> bool {
-        matches!(self, Self::Scalar(_, ScalarStyle::Plain { .. }))
+        matches!(self, Self::Scalar(_, ScalarStyle::Plain))
             && matches!(self.text(), "" | "~" | "null" | "Null" | "NULL")
     }
 }
 
 /// Returns the line of the dash of a list item, whose value may start further down.
-fn dash_line(rows: &[&str], start: Marker) -> usize {
-    let (above, rest) = rows.split_at(start.line().saturating_sub(1).min(rows.len()));
+fn dash_line(rows: &[&str], line: usize, column: usize) -> usize {
+    let (above, rest) = rows.split_at(line.saturating_sub(1).min(rows.len()));
     let row = rest.first().copied().unwrap_or_default();
-    if row.chars().take(start.col()).any(|c| c == '-') {
-        return start.line();
+    if row.chars().take(column).any(|c| c == '-') {
+        return line;
     }
     let has_dash = |row: &&str| row.trim_start().starts_with('-');
     let dash = above.iter().rposition(has_dash);
-    dash.map_or(start.line(), |at| at + 1)
+    dash.map_or(line, |at| at + 1)
 }

@@ -25,7 +25,7 @@ const BOM: char = '\u{feff}';
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum Error {
     #[error("invalid YAML: {0}")]
-    Parse(#[source] Box<super::Error>),
+    Parse(#[source] super::ReadError),
     #[error("the file has no document {}", .0 + 1)]
     NoDocument(usize),
     #[error(transparent)]
@@ -43,12 +43,19 @@ pub(crate) enum Error {
     Mismatch(FieldPath),
 }
 
+impl Error {
+    /// Whether only a limit of this program keeps the file from being read.
+    pub(crate) const fn is_limit(&self) -> bool {
+        matches!(self, Self::Parse(err) if err.is_limit())
+    }
+}
+
 /// Parses the documents of a file. Empty documents are left out, and have no number in [`apply`]
 /// and [`line()`].
 pub(crate) fn documents(text: &str) -> Result<Vec<Value>, Error> {
-    match super::documents(text.trim_start_matches(BOM)) {
+    match super::documents(text) {
         (documents, None) => Ok(documents),
-        (_, Some(err)) => Err(Error::Parse(err.into())),
+        (_, Some(err)) => Err(Error::Parse(err)),
     }
 }
 

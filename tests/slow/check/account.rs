@@ -20,6 +20,13 @@ fn a_manifest_that_no_application_reads_is_named_and_built() {
         2,
         &["east does not build: absent.yaml does not exist"],
     );
+    repository.write("templates/one/kustomization.yaml", "resources: [NAME.yaml]");
+    let texts = [
+        "· templates/one",
+        "does not build",
+        "? No known Application",
+    ];
+    assert_says(&repository, 3, &texts);
 
     repository.write(
         "east/kustomization.yaml",

@@ -241,3 +241,22 @@ fn a_removed_manifest_is_a_deletion_although_no_application_is_known() {
     repository.git(&["rm", "safe/pvc.yaml"]);
     assert_says(&repository, 3, &["No known Application reads"]);
 }
+
+#[test]
+fn a_new_application_replaces_the_pvc_that_another_one_leaves() {
+    let options = "argocd.argoproj.io/sync-options: 'Delete=false,Prune=false'";
+    let pvc = PVC.replace("data}", &format!("data, annotations: {{{options}}}}}"));
+    let Some(repository) = shop(&pvc) else { return };
+    let rename = || replace(&repository, APP, "name: shop", "name: store");
+    rename();
+    let said = assert_says(&repository, 0, &[]);
+    assert!(!said.contains("deletes it"), "{said}");
+    rename();
+    replace(
+        &repository,
+        MORE,
+        "Prune=false",
+        "Prune=false,Force=true,Replace=true",
+    );
+    assert_says(&repository, 2, &["PVC data: Force with Replace deletes it"]);
+}

@@ -131,7 +131,9 @@ pub fn assert_says(repository: &Repository, code: i32, texts: &[&str]) -> String
         run.code == code && has_texts,
         "expected {code} and {texts:?}: {run:?}"
     );
-    assert!(code == 0 || !run.stdout.contains('●'), "{run:?}");
+    // Only beside the gap of another Application may a push that does not pass have one.
+    let may_be_green = code == 0 || texts.iter().any(|text| text.starts_with('●'));
+    assert!(may_be_green || !run.stdout.contains('●'), "{run:?}");
     repository.git(&["reset", "--hard", "origin/main"]);
     run.stdout
 }

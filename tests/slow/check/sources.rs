@@ -173,7 +173,7 @@ fn a_source_is_read_as_argo_cd_reads_it() {
     assert_says(
         &repository,
         2,
-        &["apps/note.yaml:5: ConfigMap note: data.on is a boolean"],
+        &["apps/note.yaml:5: ConfigMap note: data.true is a boolean"],
     );
     repository.write(MORE, "password to be filled in");
     let printed = assert_says(&repository, 2, &["more.yaml is not a manifest"]);

@@ -237,11 +237,12 @@ fn a_plugin_is_followed_once_the_configuration_declares_it() {
         let Some(repository) = deployed(files, plugin) else {
             return;
         };
-        assert_refuses(
-            &repository,
-            &[],
-            &["[[plugin]]", &format!("runs = {runs:?}")],
-        );
+        // Plain files are no evidence of what a plugin does with them.
+        let advice = match runs {
+            "manifests" => "the tool that it runs".into(),
+            tool => format!("runs = {tool:?}"),
+        };
+        assert_refuses(&repository, &[], &["[[plugin]]", &advice]);
         let dir = repository.path(".config/redbutton");
         fs::create_dir_all(&dir).unwrap();
         let config = format!("[[plugin]]\nname = 'vault'\nruns = '{runs}'\n{options}");

@@ -7,7 +7,7 @@ mod seals;
 mod sources;
 mod unwritten;
 
-use super::{Changed, ObjectResult, Syncs};
+use super::{Changed, CheckKind, ObjectResult, Syncs};
 use crate::{
     domain::{
         BeforeAfter, ObjectRef,
@@ -62,4 +62,18 @@ fn users_with_verb(change: Changed<'_>, users: &[ObjectRef], verb: &str) -> Stri
     let names: Vec<String> = distinct(users.iter().map(|user| label_from(change, user))).collect();
     let ending = if names.len() == 1 { "s" } else { "" };
     format!("{} {verb}{ending}", join_truncated(&names, MAX_USERS))
+}
+
+/// Returns a gap for a change to a writer whose Secrets are in other namespaces, or outside the cluster.
+pub(crate) fn not_followed(change: Changed<'_>) -> Option<ObjectResult> {
+    let is_such_a_writer = matches!(
+        kind(change.after),
+        "ClusterExternalSecret" | "ClusterPushSecret" | "PushSecret"
+    );
+    (is_such_a_writer && change.before["spec"] != change.after["spec"]).then(|| {
+        change.not_checked(
+            CheckKind::Sealing,
+            "the Secrets that it writes are not followed",
+        )
+    })
 }

@@ -11,11 +11,8 @@ use super::{
 use crate::{
     config::{expand, is_token_id},
     inventory::Backend,
-    sources::argocd::cli_token,
+    sources::argocd::{CLI_FILES, cli_token},
 };
-
-/// Where the `argocd` command stores its logins.
-const CLI_FILES: [&str; 2] = ["~/.config/argocd/config", "~/.argocd/config"];
 
 /// Sets the login in `entry`. Returns false if the user wants another address instead.
 pub(super) async fn ask(

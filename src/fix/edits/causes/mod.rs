@@ -9,6 +9,7 @@ mod fuse;
 mod home;
 mod image;
 mod limits;
+mod managed_by;
 mod memory;
 pub(super) mod peak;
 mod placement;
@@ -59,6 +60,9 @@ pub(crate) fn objects_of_cause(
     match &*cause.id {
         causes::OOM_KILLED => objects.extend(memory::limit_ranges(inventory, object)),
         causes::QUOTA_FORBIDDEN => objects.extend(quota::objects(inventory, diagnosis, cause)),
+        causes::ARGOCD_RBAC_FORBIDDEN => {
+            objects.extend(managed_by::object(inventory, diagnosis, cause))
+        }
         causes::CRD_ANNOTATION_TOO_LONG => {
             objects.extend(sync_options::application(diagnosis, cause))
         }
@@ -139,6 +143,8 @@ fn propose(input: &FixInput<'_>, diagnosis: &Conclusion, cause: &Cause) -> Resul
         | causes::NO_DEFAULT_STORAGECLASS
         | causes::ACCESS_MODE_UNSUPPORTED => storage::class(input, cause),
         causes::CRD_ANNOTATION_TOO_LONG => sync_options::server_side_apply(input, diagnosis, cause),
+        causes::ARGOCD_RBAC_FORBIDDEN => managed_by::label(input, diagnosis, cause)
+            .unwrap_or_else(|| Err(elsewhere::explain(input, cause))),
         causes::PROVISIONER_API_VERSION_MISMATCH => driver_tag::propose(input, cause),
         causes::FUSE_MOUNT_LEFT_BEHIND => fuse::detach_at_start(input, cause),
         causes::DEAD_MOUNT_BLOCKS_DELETION => fuse::detach_on_stop(input, cause),

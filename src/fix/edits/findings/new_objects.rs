@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 
 use crate::{
+    check::rules::router::ROUTER_LABEL,
     domain::{
         ObjectRef,
         edit::Proposal,
@@ -12,9 +13,6 @@ use crate::{
     insight::policy::Finding,
     inventory::Inventory,
 };
-
-/// The label of the namespaces from which OpenShift's routers connect.
-const ROUTER_LABEL: &str = "policy-group.network.openshift.io/ingress";
 
 pub(super) fn propose(
     input: &FixInput<'_>,

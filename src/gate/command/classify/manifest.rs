@@ -39,7 +39,8 @@ fn documents(text: &str) -> Vec<Value> {
     // JSON whose quotes a shell has removed, for example when passed through `ssh`
     let is_unquoted = text.starts_with(['{', '[']) && !text.contains(['"', '\'']);
     let text = text.replace(':', if is_unquoted { ": " } else { ":" });
-    crate::yaml::readable_documents(&text)
+    let (readable, _) = crate::yaml::manifests(&text);
+    readable
 }
 
 fn json_patch(operation: &Value, found: &mut Vec<Assignment>) {

@@ -119,7 +119,7 @@ pub(super) fn normalize(tool: &str, arguments: &[Word], context: Context<'_>) ->
     for (name, value) in last {
         let is_current = CONTEXT.contains(&name)
             && match context {
-                Context::Named(current) => value.text == current,
+                Context::Named { name: current, .. } => value.text == current,
                 Context::Any => !value.dynamic,
             };
         if !value.text.is_empty() && !is_current {

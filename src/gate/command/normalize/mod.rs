@@ -22,14 +22,33 @@ use line::{Statement, statements};
 /// The context that is read, which is the one that commands run in.
 #[derive(Clone, Copy)]
 pub(super) enum Context<'a> {
-    Named(&'a str),
+    Named {
+        name: &'a str,
+        /// Whether the `argocd` command is logged in to another Argo CD.
+        has_other_argocd: bool,
+    },
     /// It is not known yet, so any context may be it.
     Any,
 }
 
 impl<'a> Context<'a> {
     pub(super) fn of(inventory: &'a Inventory) -> Self {
-        Self::Named(&inventory.identity.context)
+        Self::Named {
+            name: &inventory.identity.context,
+            has_other_argocd: inventory.is_argocd_cli_elsewhere,
+        }
+    }
+
+    /// Whether a tool goes elsewhere, even if its arguments name no server.
+    fn diverts(self, tool: &str) -> bool {
+        tool == "argocd"
+            && matches!(
+                self,
+                Self::Named {
+                    has_other_argocd: true,
+                    ..
+                }
+            )
     }
 }
 
@@ -80,7 +99,7 @@ impl Command {
             arguments: normal.arguments,
             tier: part.tier,
             is_destructive: part.verdict == Verdict::Destructive,
-            is_here: !normal.names_other_server,
+            is_here: !normal.names_other_server && !context.diverts(tool),
             is_literal: !(has_shell && normal.has_dynamic_selection),
             is_expanded: has_shell,
             is_script: false,
@@ -95,7 +114,15 @@ impl Command {
         let words: Vec<Word> = part.command.split_whitespace().map(unquoted).collect();
         Some(Self {
             is_here: false,
-            ..Self::new(&words, part, Context::Named(""), true)?
+            ..Self::new(
+                &words,
+                part,
+                Context::Named {
+                    name: "",
+                    has_other_argocd: false,
+                },
+                true,
+            )?
         })
     }
 

@@ -170,7 +170,7 @@ fn parse(text: &str) -> Option<Vec<Value>> {
     if let Ok(json) = serde_json::from_str(text) {
         return Some(vec![json]);
     }
-    let (documents, error) = yaml::documents(text);
+    let (documents, error) = yaml::manifests(text);
     error.is_none().then_some(documents)
 }
 

@@ -11,10 +11,9 @@ use crate::{
         keep::pvc_record::{PRUNING_LABELS, TRACKING_ID},
         operation::requests::core,
     },
+    insight::installation::{home_of, settings_of},
     inventory::Inventory,
 };
-
-const LABEL_SETTING: &str = "application.instanceLabelKey";
 
 /// The instances of Argo CD, each of which may track by a label of its own choice.
 #[derive(Clone, Debug, Default)]
@@ -31,10 +30,7 @@ impl Tracking {
         for app in inventory.apps.iter() {
             let namespace = app.namespace_there();
             let name = app.meta.name();
-            let home = match app.home.as_str() {
-                "" => namespace,
-                home => home,
-            };
+            let home = home_of(app);
             tracking.homes.insert(home.into());
             tracking.apps.insert(if home == namespace {
                 name.to_string()
@@ -56,8 +52,7 @@ impl Tracking {
         for home in &self.homes {
             let path = format!("{}/argocd-cm", core(home, "configmaps"));
             if let Ok(Some(settings)) = session.get(&path).await {
-                let own = settings["data"][LABEL_SETTING].as_str();
-                names.extend(own.filter(|label| !label.is_empty()).map(String::from));
+                names.extend(settings_of(&settings["data"]).label_key);
             } else {
                 let naming = present
                     .iter()

@@ -6,15 +6,20 @@
 use std::{
     cell::RefCell,
     collections::{HashMap, HashSet},
+    sync::Arc,
 };
 
 use crate::{
     domain::{
-        ApiKind, App, Claim, Custom, Key, Kind, Meta, Object, ObjectRef, Owner, Text, WorkloadKind,
+        ApiKind, App, Claim, Custom, Key, Kind, Meta, Object, ObjectRef, Owner, Text, Workload,
+        WorkloadKind,
         fate::{Desired, Fate, ObjectOptions, Step, SyncPolicy, cascades, fate},
         group_of,
     },
-    insight::{argocd_version::is_recent_argocd, volumes::backup::vm_snapshot_owner},
+    insight::{
+        installation::{self, Mark, home_of, marked_pvcs, version_for},
+        volumes::backup::vm_snapshot_owner,
+    },
     inventory::Inventory,
 };
 
@@ -292,7 +297,10 @@ impl<'a> Deletion<'a> {
 
     fn by_app(&self, kind: &str, meta: &Meta) -> Option<Cause> {
         let live = ObjectOptions::from_meta(kind, meta);
-        let apps = self.inventory.apps_managing(kind, meta);
+        let mut apps = self.inventory.apps_managing(kind, meta);
+        if kind == Kind::Claim.as_str() {
+            apps.extend(self.apps_adopting(meta));
+        }
         apps.into_iter()
             .filter(|app| app.deploys_beside_itself())
             .filter(|app| {
@@ -306,6 +314,21 @@ impl<'a> Deletion<'a> {
                 fate.may_delete() || may_be_approved && fate.may_delete_when_confirmed()
             })
             .find_map(|app| self.app_cause(app))
+    }
+
+    /// Returns the Applications that take a PVC for their own once they have deleted its StatefulSet.
+    fn apps_adopting(&self, pvc: &Meta) -> Vec<&'a Arc<App>> {
+        let inventory = self.inventory;
+        let sets = inventory.stateful_sets.in_namespace(pvc.namespace());
+        let mut apps = Vec::new();
+        for set in sets.filter(|set| set.number_of_claim(pvc.name()).is_some()) {
+            let managing = inventory.apps_managing(Kind::StatefulSet.as_str(), &set.meta);
+            apps.extend(managing.into_iter().filter(|app| {
+                self.includes(&set.reference())
+                    && orphaned_pvcs(inventory, app, set).contains(&Kind::Claim.at(&pvc.key))
+            }));
+        }
+        apps
     }
 
     fn app_cause(&self, app: &App) -> Option<Cause> {
@@ -333,8 +356,19 @@ pub(in crate::gate) fn deletes_resources(app: &Meta) -> bool {
 /// Returns what the cascading deletion of an Application does to one of its objects.
 pub(super) fn fate_in_cascade(inventory: &Inventory, app: &App, live: &ObjectOptions) -> Fate {
     let policy = SyncPolicy::for_app(app, Step::Deletion { cascades: true })
-        .on_argocd(|| is_recent_argocd(inventory));
+        .on_argocd(version_for(inventory, app));
     fate(&policy, Some(live), Desired::Removed)
+}
+
+/// Returns the PVCs of a StatefulSet that its Application deletes after it, or may, because it tracks by label.
+pub(super) fn orphaned_pvcs(inventory: &Inventory, app: &App, set: &Workload) -> Vec<ObjectRef> {
+    let argocd = installation::of(inventory, home_of(app));
+    let name = (app.namespace_there(), app.meta.name().as_str());
+    let Some(mark) = Mark::of(&argocd, name, Some(&set.meta)) else {
+        return Vec::new();
+    };
+    let pvcs = marked_pvcs(inventory, set, &mark).into_iter();
+    pvcs.map(|pvc| Kind::Claim.at(&pvc.meta.key)).collect()
 }
 
 fn is_other_uid(a: &Text, b: &Text) -> bool {

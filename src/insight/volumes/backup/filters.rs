@@ -4,7 +4,7 @@ use glob::Pattern;
 use serde_json::Value;
 
 use super::velero::began;
-use crate::domain::{Claim, Custom, Labels, Meta, Requirement, Selector, Text, Time};
+use crate::domain::{Claim, Custom, Labels, Meta, Selector, Time};
 
 pub(super) const EXCLUDE_LABEL: &str = "velero.io/exclude-from-backup";
 /// The names that discovery resolves to each resource.
@@ -42,7 +42,7 @@ impl Filters {
         Self {
             included_namespaces: patterns(backup, "spec.includedNamespaces"),
             excluded_namespaces: patterns(backup, "spec.excludedNamespaces"),
-            selectors: selectors.map(selector).collect(),
+            selectors: selectors.map(Selector::of_json).collect(),
             started: began(backup),
             includes_pvcs: includes_resource(backup, &PVCS),
             includes_pods: includes_resource(backup, &PODS),
@@ -135,35 +135,4 @@ pub(super) fn includes_resource(backup: &Custom, names: &[&str]) -> bool {
             "spec.includedNamespaceScopedResources",
             "spec.excludedNamespaceScopedResources",
         )
-}
-
-/// Parses a LabelSelector from JSON.
-fn selector(json: &Value) -> Selector {
-    let text = |value: &Value| Text::from(value.as_str().unwrap_or_default());
-    let pairs = json["matchLabels"]
-        .as_object()
-        .into_iter()
-        .flatten()
-        .map(|(key, value)| (Text::from(key.as_str()), text(value)))
-        .collect();
-    let expressions = json["matchExpressions"]
-        .as_array()
-        .into_iter()
-        .flatten()
-        .map(|term| Requirement {
-            key: text(&term["key"]),
-            operator: text(&term["operator"]),
-            values: term["values"]
-                .as_array()
-                .into_iter()
-                .flatten()
-                .map(text)
-                .collect(),
-        })
-        .collect();
-    Selector {
-        labels: Labels::new(pairs),
-        expressions,
-        present: true,
-    }
 }

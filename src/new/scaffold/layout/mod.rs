@@ -20,13 +20,14 @@ use super::{
     conventions::{Comparison, Conventions, Follower, Model, Names},
     duplicates, kinds,
     limit_range::may_run_pods_in,
-    permissions::{self, LabelIn, Missing, OPENSHIFT_GITOPS},
+    permissions::{self, LabelIn, Missing},
     syntax::quoted,
     template::template,
 };
 use crate::{
     domain::{
         DeclaredApp, Documents,
+        installation::OPENSHIFT_GITOPS,
         json::text,
         repo_path::{is_within, join, parent, relative, split},
     },

@@ -75,7 +75,7 @@ fn json_agrees(text: &str) -> bool {
 }
 
 fn yaml_agrees(text: &str) -> bool {
-    let (full, err) = crate::yaml::documents(text);
+    let (full, err) = crate::yaml::stream(text);
     // Only the fast path accepts `null` as a key.
     if matches!(err, Some(crate::yaml::Error::NullIntoString { .. })) {
         return false;

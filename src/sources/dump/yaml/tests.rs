@@ -13,7 +13,7 @@ fn agrees(text: &str) -> bool {
     let Some(quick) = convert_subset(text) else {
         return false;
     };
-    match crate::yaml::documents(text) {
+    match crate::yaml::stream(text) {
         // Only the fast path accepts `null` as a key.
         (_, Some(crate::yaml::Error::NullIntoString { .. })) => return false,
         (_, Some(err)) => panic!("{err}: {text:?} as {quick}"),

@@ -48,11 +48,21 @@ pub(in crate::sources::kube) async fn can_i(
     Ok(Json(&response).flag("status.allowed"))
 }
 
-/// Whether a ServiceAccount may perform `verb` on a resource in the whole cluster.
+/// What an account asks to do. Without a namespace it is for the whole cluster, and without a name for any object.
+#[derive(Clone, Copy, Debug, Default, serde::Serialize)]
+pub(crate) struct Permission<'a> {
+    pub verb: &'a str,
+    pub group: &'a str,
+    pub resource: &'a str,
+    pub namespace: &'a str,
+    pub name: &'a str,
+}
+
+/// Whether a ServiceAccount has a permission.
 pub(in crate::sources::kube) async fn account_may(
     getter: &Getter,
     Key { namespace, name }: &Key,
-    (verb, group, resource): (&str, &str, &str),
+    permission: Permission<'_>,
 ) -> Result<bool, ReadError> {
     let review = json!({
         "apiVersion": "authorization.k8s.io/v1",
@@ -60,7 +70,7 @@ pub(in crate::sources::kube) async fn account_may(
         "spec": {
             "user": format!("system:serviceaccount:{namespace}:{name}"),
             "groups": ["system:authenticated", "system:serviceaccounts", format!("system:serviceaccounts:{namespace}")],
-            "resourceAttributes": {"verb": verb, "group": group, "resource": resource},
+            "resourceAttributes": permission,
         },
     });
     let path = "/apis/authorization.k8s.io/v1/subjectaccessreviews";

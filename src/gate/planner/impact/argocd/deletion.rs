@@ -11,7 +11,7 @@ use crate::{
                 cascade,
                 context::ImpactContext,
                 kept,
-                ownership::{CRD, deletes_resources, fate_in_cascade},
+                ownership::{CRD, deletes_resources, fate_in_cascade, orphaned_pvcs},
                 write_scope,
             },
         },
@@ -40,7 +40,28 @@ pub(super) fn of_listed(
     };
     plan.add_impact(ImpactLevel::Loss, text);
     of_resources(plan, cx, app, deleted.iter().copied());
+    of_orphans(plan, cx, app, deleted.iter().copied());
     of_unlisted(plan, cx, app);
+}
+
+/// Adds the PVCs that Argo CD takes for its own once it has deleted their StatefulSets.
+pub(super) fn of_orphans<'a>(
+    plan: &mut OperationPlan,
+    cx: &ImpactContext<'_>,
+    app: &App,
+    deleted: impl Iterator<Item = &'a AppResource>,
+) {
+    let mut pvcs = Vec::new();
+    for resource in deleted.filter(|resource| resource.kind == Kind::StatefulSet.as_str()) {
+        if let Some(Object::Workload(set)) = live(cx, app, resource) {
+            pvcs.extend(orphaned_pvcs(cx.inventory, app, &set));
+        }
+    }
+    if !pvcs.is_empty() {
+        let reason =
+            "with tracking by label, Argo CD also deletes the PVCs that a StatefulSet leaves";
+        of_possible(plan, reason, |plan| cascade::of_deleted(plan, cx, &pvcs));
+    }
 }
 
 /// An application that cannot be compared may list nothing, while Argo CD still deletes what it tracks.

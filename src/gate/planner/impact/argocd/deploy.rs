@@ -26,7 +26,7 @@ use crate::{
             },
         },
     },
-    insight::{argocd_version::is_recent_argocd, volumes::terminating::mounted_by},
+    insight::{installation::version_for, volumes::terminating::mounted_by},
 };
 
 /// A sync, a rollback, or the first automatic sync.
@@ -101,7 +101,7 @@ impl<'a> Deploy<'a> {
             return *found;
         }
         let policy = SyncPolicy::for_app(self.app, Step::Sync(flags))
-            .on_argocd(|| is_recent_argocd(cx.inventory));
+            .on_argocd(version_for(cx.inventory, self.app));
         fate(
             &policy,
             Some(&live_options(cx, self.app, resource)),
@@ -146,8 +146,15 @@ impl<'a> Deploy<'a> {
             HazardKind::Replace => Some(REPLACE),
             HazardKind::KeepsOrdinals { .. } => None,
         });
-        let manifest =
-            ObjectOptions::with_sync_options(&resource.kind, &Vec::from_iter(options).join(","));
+        let mut options = Vec::from_iter(options);
+        // A manifest that was not read probably has the options of its object.
+        if self.unknown_manifests().is_some() {
+            let live = live_options(cx, self.app, resource);
+            let all = [("Force", FORCE), ("Replace", REPLACE)].into_iter();
+            let set = all.filter(|(name, _)| live.option(name) == Some("true"));
+            options.extend(set.map(|(_, option)| option));
+        }
+        let manifest = ObjectOptions::with_sync_options(&resource.kind, &options.join(","));
         let desired = if self.may_change(resource) {
             Desired::Changed(&manifest)
         } else {
@@ -254,6 +261,10 @@ impl<'a> Deploy<'a> {
         let app = self.app;
         if self.flags.prune && self.is_compared {
             deletion::of_resources(plan, cx, app, self.to_prune(cx));
+            // The check of a push has given each of those PVCs its own fate.
+            if self.preview.pushed.is_none() {
+                deletion::of_orphans(plan, cx, app, self.to_prune(cx));
+            }
         } else if self.flags.prune {
             plan.raise_tier(Tier::Destroy);
             let text = "which resources are pruned: no comparison with these manifests exists";
@@ -271,7 +282,7 @@ impl<'a> Deploy<'a> {
                 Fate::Recreated(Recreation::Replaced | Recreation::Hook) => {
                     recreated.push(resource)
                 }
-                Fate::Recreated(Recreation::IfPatchFails) => forced.push(resource),
+                Fate::Recreated(Recreation::IfPatchFails) | Fate::Unknown => forced.push(resource),
                 Fate::Applied if self.may_change(resource) && !is_never_replaced(resource) => {
                     others.push(resource)
                 }
@@ -279,8 +290,7 @@ impl<'a> Deploy<'a> {
                 | Fate::Left(_)
                 | Fate::Pruned
                 | Fate::Cascaded
-                | Fate::AwaitingConfirmation(_)
-                | Fate::Unknown => {}
+                | Fate::AwaitingConfirmation(_) => {}
             }
             if self.may_change(resource) {
                 self.add_scale_down(plan, cx, resource);

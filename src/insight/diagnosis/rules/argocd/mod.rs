@@ -3,6 +3,7 @@
 
 pub(crate) mod components;
 pub(crate) mod drift;
+pub(crate) mod exclusions;
 pub(crate) mod sync;
 pub(crate) mod write_conflict;
 
@@ -24,6 +25,7 @@ use crate::{
             lookup::{conditions, controller_logs},
             rules::{self, workload},
         },
+        installation::starved_services,
         volumes::{terminating::is_still_wanted, waiting::refusal_in},
     },
     inventory::Inventory,
@@ -62,6 +64,9 @@ pub(crate) fn examine(cx: &mut Context<'_>, app: &Arc<App>) -> bool {
             condition.message.to_string(),
         );
         match_condition(cx, app, condition);
+    }
+    for (service, _) in starved_services(inventory, app) {
+        failing |= rules::resource(cx, &service.reference());
     }
     failing |= deletion(cx, app, &object);
     let awaits_pvc = terminating_pvcs(cx, app);

@@ -11,6 +11,7 @@ use crate::{
         logs::call::Fault,
         lookup::{hostnames, workloads},
         rules::{
+            argocd::exclusions,
             network::{load_balancer, selector, target_port},
             pod, workload,
         },
@@ -78,6 +79,9 @@ pub(crate) fn in_front_of(cx: &mut Context<'_>, workload: &Workload) -> bool {
 /// Compares a Service with its pods and EndpointSlices. Returns whether they disagree so that traffic is lost.
 pub(crate) fn configuration(cx: &mut Context<'_>, service: &Service) -> bool {
     let name = &service.meta.key;
+    if service.selector.is_empty() && exclusions::examine(cx, service) {
+        return true;
+    }
     if service.selector.is_empty() || &*service.kind == "ExternalName" {
         cx.skip(&format!("Pods of Service {name}"), "it has no selector");
         return false;
