@@ -272,3 +272,27 @@ fn an_exhausted_quota_is_found_behind_a_missing_service() {
         .add("v1", "ResourceQuota", "objects", quota)
         .assert_one_incident("quota-blocks-object", "ResourceQuota/objects");
 }
+
+#[test]
+fn a_service_whose_endpoints_argo_cd_excludes_is_an_incident() {
+    let with_conditions = |conditions: Value| {
+        let service = json!({"version": "v1", "kind": "Service", "namespace": "shop", "name": "nas", "status": "Synced"});
+        let app = json!({
+            "spec": {"destination": {"server": "https://kubernetes.default.svc", "namespace": "shop"}},
+            "status": {"sync": {"status": "Synced"}, "health": {"status": "Healthy"}, "resources": [service], "conditions": conditions},
+        });
+        Cluster::healthy()
+            .add(
+                "v1",
+                "Service",
+                "nas",
+                json!({"spec": {"ports": [{"port": 443}]}}),
+            )
+            .add("argoproj.io/v1alpha1", "Application", "edge", app)
+            .add("discovery.k8s.io/v1", "EndpointSlice", "other", json!({}))
+    };
+    let message = "Resource /Endpoints nas is excluded in the settings";
+    with_conditions(json!([{"type": "ExcludedResourceWarning", "message": message}]))
+        .assert_one_incident("endpoints-excluded", "Service/nas");
+    with_conditions(json!([])).assert_no_incidents();
+}
