@@ -16,6 +16,7 @@ mod generated;
 mod guard;
 mod healthy_logs;
 mod keep;
+mod manifests;
 pub mod monitoring;
 mod namespaces;
 mod node_totals;
