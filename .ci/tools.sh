@@ -9,6 +9,10 @@ use_tools() {
         install_once servers from_conda etcd kubernetes-server=1.34 kubernetes-client=1.34 argocd-cli=3.4 redis-server kustomize kubernetes-helm
         export KUBEBUILDER_ASSETS="$prefix/bin"
     fi
+    if [ -z "${REDBUTTON_ARGOCD_3_1:-}" ] && command -v micromamba >/dev/null; then
+        install_once argocd-3.1 from_conda argocd-cli=3.1
+        export REDBUTTON_ARGOCD_3_1="$prefix/bin/argocd"
+    fi
     # Not on PATH, because the console would prefer it in the tests of kubectl.
     if [ -z "${REDBUTTON_OC:-}" ] && command -v micromamba >/dev/null; then
         install_once oc from_conda openshift-cli=4.20

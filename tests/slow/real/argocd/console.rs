@@ -24,6 +24,9 @@ async fn dialogs_in_a_terminal() {
         the_console_syncs_what_it_showed(&argo, home.path(), &app).await;
         let app = TestApp::with_two_sources(&argo, &format!("typed-{}", &name[..4])).await;
         a_typed_sync_applies_what_was_shown(&argo, home.path(), &app).await;
+        if with_api {
+            a_login_to_another_argo_cd_needs_the_override(&argo, home.path(), &app);
+        }
     }
 }
 
@@ -32,13 +35,11 @@ pub(super) fn home(argo: &ArgoCd, with_api: bool) -> tempfile::TempDir {
     let home = tempfile::tempdir().unwrap();
     let token = argo.token_file();
     let ca = argo.ca_file();
-    let mut config = String::new();
-    if with_api {
-        config = format!(
-            "[[argocd]]\nname = \"real\"\nurl = \"{}\"\ntoken = {{ file = {token:?} }}\nca-file = {ca:?}\n",
-            argo.settings().url
-        );
-    }
+    let config = if with_api {
+        argo.account()
+    } else {
+        String::new()
+    };
     let script = format!(
         "#!/bin/sh\nARGOCD_AUTH_TOKEN=$(cat {token:?}) exec {:?} --server localhost:{} --server-crt {ca:?} \"$@\"\n",
         argo.assets.join("argocd"),
@@ -117,4 +118,29 @@ async fn a_typed_sync_applies_what_was_shown(
     });
     assert_eq!(app.live("configmaps", "keep").await, None);
     assert!(app.has_pvc().await);
+}
+
+fn a_login_to_another_argo_cd_needs_the_override(
+    argo: &ArgoCd,
+    home: &std::path::Path,
+    app: &TestApp<'_>,
+) {
+    let line = format!("argocd app delete {}", app.name);
+    std::fs::create_dir_all(home.join(".argocd")).unwrap();
+    for (port, expected) in [
+        (argo.port, "/data has no backup"),
+        (1, "cannot be checked for this command"),
+    ] {
+        let context = format!("{{name: one, server: 'localhost:{port}', user: one}}");
+        let logins = format!("{{contexts: [{context}], current-context: one}}");
+        std::fs::write(home.join(".argocd/config"), logins).unwrap();
+        let mut screen = start(argo, home, &["run", "--", &line]);
+        block_in_place(|| {
+            screen.wait("anything else to cancel");
+            let shown = flat(&screen.text());
+            assert!(shown.contains(expected), "{shown}");
+            screen.send("no\r");
+            screen.end();
+        });
+    }
 }

@@ -15,5 +15,6 @@ mod observer;
 mod push;
 mod pushes;
 pub mod server;
+mod setup;
 mod storage_class;
 mod user;

@@ -12,7 +12,7 @@ use secrecy::ExposeSecret;
 use serde_json::{Value, json};
 use tokio::task::JoinSet;
 
-use super::missed_requests::wake_controller;
+use super::{missed_requests::wake_controller, setup::Setup};
 use crate::real::cluster::{Cluster, Server, assets, free_port, unavailable, until};
 
 pub const NAMESPACE: &str = "argocd";
@@ -32,6 +32,8 @@ pub struct ArgoCd {
     servers: Vec<Server>,
     pub cluster: Cluster,
     pub assets: PathBuf,
+    pub setup: Setup,
+    program: PathBuf,
     pub port: u16,
     repo_port: u16,
     _waker: JoinSet<()>,
@@ -47,32 +49,42 @@ fn is_loopback_only() -> bool {
 impl ArgoCd {
     /// Starts everything, or reports the test as skipped.
     pub async fn start() -> Option<Self> {
+        Self::start_as(Setup::default()).await
+    }
+
+    pub async fn start_as(setup: Setup) -> Option<Self> {
         let assets = assets(&PROGRAMS)?;
+        let program = setup.program(&assets)?;
         if !is_loopback_only() {
             unavailable("Argo CD is started only in a network namespace: use .ci/loopback");
             return None;
         }
         let cluster = Cluster::start(&assets).await;
-        Some(Self::on(cluster.with_controller_manager().await, assets).await)
+        let cluster = cluster.with_controller_manager().await;
+        Some(Self::on(cluster, assets, program, setup).await)
     }
 
     /// Starts it for the real node, whose network namespace has no route out.
     pub async fn start_for(assets: PathBuf, kubeconfig: &Path) -> Self {
-        Self::on(Cluster::existing(&assets, kubeconfig).await, assets).await
+        let cluster = Cluster::existing(&assets, kubeconfig).await;
+        let program = assets.join("argocd");
+        Self::on(cluster, assets, program, Setup::default()).await
     }
 
-    async fn on(cluster: Cluster, assets: PathBuf) -> Self {
-        install(&cluster).await;
-        let port = free_port();
-        let repo_port = free_port();
+    async fn on(cluster: Cluster, assets: PathBuf, program: PathBuf, setup: Setup) -> Self {
+        install(&cluster, setup).await;
+        let controller_login = setup.controller_login(&cluster).await;
         let mut argo = Self {
-            servers: spawn(&assets, cluster.folder.path(), port, repo_port),
+            servers: Vec::new(),
             _waker: wake_controller(cluster.client()),
             cluster,
             assets,
-            port,
-            repo_port,
+            setup,
+            program,
+            port: free_port(),
+            repo_port: free_port(),
         };
+        argo.servers = spawn(&argo, &controller_login);
         argo.wait_until_ready().await;
         argo
     }
@@ -87,7 +99,7 @@ impl ArgoCd {
             .await
             .unwrap();
         let folder = self.cluster.folder.path();
-        let mut command = Command::new(self.assets.join("argocd"));
+        let mut command = Command::new(&self.program);
         command
             .arg(format!("--namespace={NAMESPACE}"))
             .arg(format!("--argocd-repo-server=127.0.0.1:{}", self.repo_port))
@@ -143,6 +155,14 @@ impl ArgoCd {
 
     pub fn token_file(&self) -> PathBuf {
         self.cluster.folder.path().join("argocd.token")
+    }
+
+    /// Returns the table of the configuration that gives the program the administrator's account.
+    pub fn account(&self) -> String {
+        let (url, token, ca) = (self.settings().url, self.token_file(), self.ca_file());
+        format!(
+            "[[argocd]]\nname = \"real\"\nurl = \"{url}\"\ntoken = {{ file = {token:?} }}\nca-file = {ca:?}\n"
+        )
     }
 
     /// Returns the administrator's settings.
@@ -223,20 +243,16 @@ impl ArgoCd {
 }
 
 /// Creates what Argo CD needs in the cluster.
-async fn install(cluster: &Cluster) {
+async fn install(cluster: &Cluster, setup: Setup) {
     for kind in ["Application", "AppProject", "ApplicationSet"] {
         cluster.define("argoproj.io", "v1alpha1", kind).await;
     }
     let namespace = json!({"metadata": {"name": NAMESPACE}});
     cluster.create("/api/v1/namespaces", namespace).await;
     let labels = json!({"app.kubernetes.io/part-of": "argocd"});
-    let settings = json!({
-        "accounts.dev": "login",
-        "application.sync.requireOverridePrivilegeForRevisionSync": "true",
-    });
     let policy = "p, dev, applications, get, */*, allow\np, dev, applications, sync, */*, allow";
     for (plural, name, data) in [
-        ("configmaps", "argocd-cm", settings),
+        ("configmaps", "argocd-cm", setup.settings()),
         (
             "configmaps",
             "argocd-rbac-cm",
@@ -262,11 +278,17 @@ async fn install(cluster: &Cluster) {
     cluster.create(&projects, project).await;
 }
 
-fn spawn(assets: &Path, folder: &Path, port: u16, repo: u16) -> Vec<Server> {
+fn spawn(argo: &ArgoCd, controller_login: &Path) -> Vec<Server> {
+    let (assets, folder) = (&argo.assets, argo.cluster.folder.path());
+    let (port, repo) = (argo.port, argo.repo_port);
     let redis = free_port();
     let path = std::env::var("PATH").unwrap_or_default();
     let component = |name: &str, arguments: String| {
-        let mut command = Command::new(assets.join("argocd"));
+        let login = match name {
+            "argocd-application-controller" => controller_login.into(),
+            _ => folder.join("kubeconfig"),
+        };
+        let mut command = Command::new(&argo.program);
         command
             .args(arguments.split(' '))
             .arg(format!("--redis=127.0.0.1:{redis}"))
@@ -276,7 +298,7 @@ fn spawn(assets: &Path, folder: &Path, port: u16, repo: u16) -> Vec<Server> {
             // Logins are retried until the account exists.
             .env("ARGOCD_SESSION_FAILURE_MAX_FAIL_COUNT", "100000")
             .env("ARGOCD_GPG_ENABLED", "false")
-            .env("KUBECONFIG", folder.join("kubeconfig"))
+            .env("KUBECONFIG", login)
             .env("HOME", folder)
             .env("TMPDIR", folder)
             .env("PATH", format!("{path}:{}", assets.display()));

@@ -2,9 +2,12 @@
 
 mod fates;
 mod hook;
+mod installation;
 mod kubelet;
+mod live_fields;
 mod model;
 mod patches;
 mod repairs;
 mod sequences;
+mod shop;
 mod site;

@@ -5,8 +5,14 @@ use std::collections::BTreeMap;
 use fastrand::Rng;
 use serde_json::{Value, json};
 
-use super::site::{Files, Site, application, pvc};
-use crate::real::argocd::app::{config_map, pod_spec};
+use super::{
+    live_fields::{Manifests, path_of},
+    site::{Files, MANAGED_BY, Site, application, pvc},
+};
+use crate::real::argocd::{
+    app::{config_map, pod_spec},
+    server::NAMESPACE,
+};
 
 /// The tag that the second source is pinned to.
 pub const TAG: &str = "v1";
@@ -39,6 +45,8 @@ enum Fault {
     BuildError(u8),
     UnservedKind,
     ChangedSelector,
+    /// The namespace is new, and lacks the label that a limited controller needs.
+    MissingLabel,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -55,6 +63,11 @@ pub enum Change {
     MoveNamespace,
     Rename,
     RemoveOrAdd,
+    /// Adds, renames or removes a StatefulSet, whose PVC has no manifest.
+    Database,
+    /// Adds or removes Endpoints, which Argo CD may exclude.
+    Endpoints,
+    ForgetLabel,
 }
 
 #[derive(Clone, Debug)]
@@ -65,6 +78,8 @@ pub struct Model {
     setting: u32,
     name: u32,
     namespace: u32,
+    database: Option<u32>,
+    has_endpoints: bool,
     pvcs: BTreeMap<String, Value>,
     faults: Vec<Fault>,
     prunes: bool,
@@ -93,12 +108,21 @@ impl Model {
             setting: 0,
             name: 0,
             namespace: 0,
+            database: None,
+            has_endpoints: false,
             pvcs: ["data", "cache"]
                 .map(|name| (name.into(), json!({})))
                 .into(),
             faults: Vec::new(),
             prunes: true,
             option: None,
+        }
+    }
+
+    pub fn with_database(self) -> Self {
+        Self {
+            database: Some(0),
+            ..self
         }
     }
 
@@ -121,6 +145,11 @@ impl Model {
             MoveNamespace,
             Rename,
             RemoveOrAdd,
+            Database,
+            Database,
+            Endpoints,
+            Endpoints,
+            ForgetLabel,
         ];
         let change = if !self.is_deployed {
             RemoveOrAdd
@@ -135,7 +164,7 @@ impl Model {
 
     pub fn apply(&mut self, change: Change, rng: &mut Rng) {
         use Change::*;
-        self.setting += u32::from(matches!(change, Setting | AddPvc));
+        self.setting += u32::from(matches!(change, Setting | AddPvc | Database));
         let chosen = rng
             .choice(Vec::from_iter(self.pvcs.keys().cloned()))
             .unwrap_or_else(|| "data".into());
@@ -175,6 +204,15 @@ impl Model {
             MoveNamespace => self.namespace += 1,
             Rename => self.name += 1,
             RemoveOrAdd => self.is_deployed = !self.is_deployed,
+            Database => {
+                self.database = (self.database.is_none() || rng.bool()).then_some(self.setting);
+            }
+            Endpoints => self.has_endpoints = !self.has_endpoints,
+            ForgetLabel => {
+                self.namespace += 1;
+                self.faults.retain(|fault| *fault != Fault::MissingLabel);
+                self.faults.push(Fault::MissingLabel);
+            }
         }
     }
 
@@ -206,7 +244,59 @@ impl Model {
         if has(Fault::UnservedKind) {
             objects.insert("toy".into(), json!({"apiVersion": "toys.example.com/v1", "kind": "Toy", "metadata": {"name": "one"}}));
         }
+        if self.has_endpoints {
+            let (metadata, ports) = (json!({"name": "nas"}), json!([{"port": 2049}]));
+            let spec = json!({"clusterIP": "None", "ports": ports});
+            let subset = json!({"addresses": [{"ip": "192.0.2.7"}], "ports": ports});
+            objects.insert(
+                "nas".into(),
+                json!({"apiVersion": "v1", "kind": "Service", "metadata": metadata, "spec": spec}),
+            );
+            objects.insert("nas-address".into(), json!({"apiVersion": "v1", "kind": "Endpoints", "metadata": metadata, "subsets": [subset]}));
+        }
         objects
+    }
+
+    /// Adds the StatefulSet. As in most charts, its selector has the name of the Application.
+    fn all_objects(&self, site: &Site<'_>) -> Objects {
+        let mut objects = self.objects();
+        if let Some(number) = self.database {
+            let labels = json!({"app": "db", "app.kubernetes.io/instance": self.name(site)});
+            let claim =
+                json!({"metadata": {"name": "data"}, "spec": pvc("data", &Value::Null)["spec"]});
+            let template = json!({"metadata": {"labels": labels}, "spec": pod_spec()});
+            let spec = json!({"replicas": 0, "selector": {"matchLabels": labels}, "template": template, "volumeClaimTemplates": [claim]});
+            objects.insert("db".into(), json!({"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": format!("db{number}")}, "spec": spec}));
+        }
+        objects
+    }
+
+    fn name(&self, site: &Site<'_>) -> String {
+        format!("{}-shop{}", site.name, self.name)
+    }
+
+    fn namespace(&self, site: &Site<'_>) -> String {
+        format!("{}-ns{}", site.name, self.namespace)
+    }
+
+    /// Returns the namespace, if the Application labels it for a limited controller.
+    pub fn labelled_namespace(&self, site: &Site<'_>) -> Option<String> {
+        let has_label = site.argo.setup.is_limited && !self.faults.contains(&Fault::MissingLabel);
+        (has_label && self.is_deployed).then(|| self.namespace(site))
+    }
+
+    /// Returns everything that Argo CD is to apply.
+    pub fn manifests(&self, site: &Site<'_>) -> Manifests {
+        let mut manifests = Manifests::new();
+        if let Some(app) = self.application(site) {
+            manifests.insert(path_of(&app, NAMESPACE), app);
+        }
+        if self.is_deployed {
+            let namespace = self.namespace(site);
+            let objects = self.all_objects(site).into_values();
+            manifests.extend(objects.map(|object| (path_of(&object, &namespace), object)));
+        }
+        manifests
     }
 
     fn source_files(&self, objects: Objects) -> Files {
@@ -257,49 +347,63 @@ impl Model {
     }
 
     pub fn files(&self, site: &Site<'_>) -> Files {
-        self.files_with(site, self.objects())
+        self.files_with(site, self.all_objects(site))
+    }
+
+    /// Returns the Application or the ApplicationSet.
+    fn application(&self, site: &Site<'_>) -> Option<Value> {
+        let name = self.name(site);
+        let automated = json!({"prune": self.prunes, "selfHeal": true});
+        let mut sources = vec![site.source(&format!("apps/{name}"))];
+        if self.layout == Layout::TwoSources {
+            sources.push(json!({"repoURL": site.url, "targetRevision": TAG, "path": "common"}));
+        }
+        let mut app = application(
+            &name,
+            &self.namespace(site),
+            &sources,
+            &automated,
+            self.option.as_slice(),
+        );
+        if self.labelled_namespace(site).is_some() {
+            app["spec"]["syncPolicy"]["managedNamespaceMetadata"] =
+                json!({"labels": {MANAGED_BY: NAMESPACE}});
+        }
+        if self.layout != Layout::ApplicationSet {
+            return self.is_deployed.then_some(app);
+        }
+        app["spec"]["source"]["path"] = "{{path}}".into();
+        // With each refresh, the controller of 3.1 drops `prune: false`, which would leave the root OutOfSync.
+        if site.argo.setup.is_3_1 && !self.prunes {
+            app["spec"]["syncPolicy"]["automated"] = json!({"selfHeal": true});
+        }
+        // The controller writes this empty template with each refresh, which would leave the root OutOfSync.
+        let template = json!({"metadata": {}, "spec": {"destination": {}, "project": ""}});
+        let git = json!({"repoURL": site.url, "revision": "main", "directories": [{"path": "apps/*"}], "template": template});
+        Some(json!({
+            "apiVersion": "argoproj.io/v1alpha1",
+            "kind": "ApplicationSet",
+            "metadata": {"name": format!("{}-set", site.name), "namespace": NAMESPACE},
+            "spec": {"generators": [{"git": git}], "template": {"metadata": {"name": "{{path.basename}}"}, "spec": app["spec"]}},
+        }))
     }
 
     pub fn files_with(&self, site: &Site<'_>, objects: Objects) -> Files {
-        let name = format!("{}-shop{}", site.name, self.name);
-        let namespace = format!("{}-ns{}", site.name, self.namespace);
-        let dir = format!("apps/{name}");
-        let automated = json!({"prune": self.prunes, "selfHeal": true});
         let mut files = Files::new();
-        let mut sources = vec![site.source(&dir)];
         if self.layout == Layout::TwoSources {
             files.insert(
                 "common/common.json".into(),
                 config_map("common", "1").to_string(),
             );
-            sources.push(json!({"repoURL": site.url, "targetRevision": TAG, "path": "common"}));
         }
-        let mut app = application(
-            &name,
-            &namespace,
-            &sources,
-            &automated,
-            self.option.as_slice(),
-        );
-        if self.layout == Layout::ApplicationSet {
-            app["spec"]["source"]["path"] = "{{path}}".into();
-            // The controller writes this empty template with each refresh, which would leave the root OutOfSync.
-            let template = json!({"metadata": {}, "spec": {"destination": {}, "project": ""}});
-            let git = json!({"repoURL": site.url, "revision": "main", "directories": [{"path": "apps/*"}], "template": template});
-            app = json!({
-                "apiVersion": "argoproj.io/v1alpha1",
-                "kind": "ApplicationSet",
-                "metadata": {"name": format!("{}-set", site.name), "namespace": app["metadata"]["namespace"]},
-                "spec": {"generators": [{"git": git}], "template": {"metadata": {"name": "{{path.basename}}"}, "spec": app["spec"]}},
-            });
-        }
-        if self.is_deployed || self.layout == Layout::ApplicationSet {
+        if let Some(app) = self.application(site) {
             files.insert(
                 "argocd-apps/shop.yaml".into(),
                 serde_saphyr::to_string(&app).unwrap(),
             );
         }
         if self.is_deployed {
+            let dir = format!("apps/{}", self.name(site));
             files.extend(
                 self.source_files(objects)
                     .into_iter()

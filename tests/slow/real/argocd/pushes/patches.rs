@@ -2,50 +2,23 @@
 
 use std::{env, os::unix::fs::symlink};
 
-use futures::{FutureExt, StreamExt, stream};
+use futures::FutureExt;
 use serde_json::{Value, json};
 use tokio::task::spawn_blocking;
 
 use super::{
-    kubelet::{ABSENT_TAG, NODE, add_node},
-    site::{Files, Site, application, pvc},
+    kubelet::{ABSENT_TAG, add_node},
+    shop::{
+        APPLICATION, KUSTOMIZATION, OBJECTS, Shop, deployment, run_all, service, web, widget, yaml,
+    },
+    site::pvc,
 };
 use crate::{
     common::{run::Run, system::search_path},
     real::argocd::{app::config_map, check::define_widgets, server::ArgoCd},
 };
 
-const CONCURRENT_SITES: usize = 4;
-const OBJECTS: &str = "shop/objects.yaml";
-const KUSTOMIZATION: &str = "shop/kustomization.yaml";
-const APPLICATION: &str = "argocd-apps/shop.yaml";
 const NO_DEFAULT: &str = "no patch is the default";
-
-fn yaml(objects: &[Value]) -> String {
-    let documents = objects
-        .iter()
-        .map(|object| serde_saphyr::to_string(object).unwrap());
-    Vec::from_iter(documents).join("---\n")
-}
-
-fn deployment(containers: &[(&str, &str)]) -> Value {
-    let containers = containers.iter().map(|(name, tag)| {
-        json!({"name": name, "image": format!("registry.example/{name}{tag}"), "resources": {"limits": {"cpu": "400m"}}})
-    });
-    let labels = json!({"app": "web"});
-    let pod = json!({"nodeName": NODE, "terminationGracePeriodSeconds": 0, "containers": Value::from_iter(containers)});
-    let spec = json!({"selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}, "spec": pod}});
-    json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "web"}, "spec": spec})
-}
-
-fn web() -> Value {
-    deployment(&[("web", ":1")])
-}
-
-fn service(name: &str, port: u32) -> Value {
-    let spec = json!({"clusterIP": "None", "selector": {"app": "web"}, "ports": [{"port": port}]});
-    json!({"apiVersion": "v1", "kind": "Service", "metadata": {"name": name}, "spec": spec})
-}
 
 fn ingress(services: &[(&str, u32)]) -> Value {
     let rules = services.iter().map(|(name, port)| {
@@ -53,112 +26,6 @@ fn ingress(services: &[(&str, u32)]) -> Value {
         json!({"host": format!("{name}.example.com"), "http": {"paths": [{"path": "/", "pathType": "Prefix", "backend": backend}]}})
     });
     json!({"apiVersion": "networking.k8s.io/v1", "kind": "Ingress", "metadata": {"name": "web"}, "spec": {"rules": Value::from_iter(rules)}})
-}
-
-fn widget(spec: &Value) -> Value {
-    json!({"apiVersion": "example.com/v1", "kind": "Widget", "metadata": {"name": "one"}, "spec": spec})
-}
-
-/// A site with the Application `shop`. In all arguments and expected texts, `NS` stands for its namespace.
-struct Shop<'a> {
-    site: Site<'a>,
-    files: Files,
-}
-
-impl<'a> Shop<'a> {
-    fn new(argo: &'a ArgoCd, name: &str, objects: &[Value]) -> Self {
-        let mut shop = Self {
-            site: Site::new(argo, name),
-            files: Files::new(),
-        };
-        shop.add_application("shop", objects);
-        shop
-    }
-
-    async fn deployed(argo: &'a ArgoCd, name: &str, objects: &[Value]) -> Self {
-        let shop = Self::new(argo, name, objects);
-        shop.deploy().await;
-        shop
-    }
-
-    async fn deploy(&self) {
-        self.site.commit(&self.files);
-        self.site.deploy().await;
-        assert!(self.site.becomes_healthy().await);
-    }
-
-    fn namespace(&self) -> String {
-        format!("{}-shop", self.site.name)
-    }
-
-    fn add_application(&mut self, dir: &str, objects: &[Value]) {
-        let name = format!("{}-{dir}", self.site.name);
-        let app = application(
-            &name,
-            &self.namespace(),
-            &[self.site.source(dir)],
-            &json!({"prune": true, "selfHeal": true}),
-            &[],
-        );
-        self.files.extend([
-            (format!("argocd-apps/{dir}.yaml"), yaml(&[app])),
-            (format!("{dir}/objects.yaml"), yaml(objects)),
-            (
-                format!("{dir}/kustomization.yaml"),
-                "resources:\n- objects.yaml\n".into(),
-            ),
-        ]);
-    }
-
-    /// Pushes new contents, of which empty ones remove the file. Returns how a diagnosis names the commit.
-    async fn push(&mut self, changes: &[(&str, &str)]) -> String {
-        self.files.extend(
-            changes
-                .iter()
-                .map(|(file, text)| ((*file).into(), (*text).into())),
-        );
-        self.files.retain(|_, text| !text.is_empty());
-        self.site.commit(&self.files);
-        self.site.push().await;
-        format!(
-            "Commit {}",
-            self.site.git(&["rev-parse", "--short=7", "HEAD"])
-        )
-    }
-
-    async fn push_objects(&mut self, objects: &[Value]) -> String {
-        self.push(&[(OBJECTS, &yaml(objects))]).await
-    }
-
-    /// Asserts that the output has each text, or lacks it if it begins with `!`.
-    async fn says(&self, arguments: &str, texts: &[&str]) {
-        let arguments = arguments.replace("NS", &self.namespace());
-        self.site
-            .until_diagnosed(arguments.split(' ').nth(1).unwrap())
-            .await;
-        let run = self.site.redbutton(&arguments).await;
-        let output = Vec::from_iter((run.stdout + &run.stderr).split_whitespace()).join(" ");
-        for text in texts {
-            let wanted = text
-                .trim_start_matches('!')
-                .replace("NS", &self.namespace());
-            assert_eq!(
-                output.contains(&wanted),
-                !text.starts_with('!'),
-                "{arguments}: {text}: {output}"
-            );
-        }
-    }
-
-    /// Asserts what a patch makes of a file, and then undoes it.
-    async fn writes(&self, subject: &str, texts: &[&str], expected: &[(&str, &str)]) {
-        self.says(&format!("fix {subject} --write"), texts).await;
-        for (file, text) in expected {
-            assert_eq!(self.site.read(file), *text, "{}: {file}", self.site.name);
-        }
-        self.site.git(&["reset", "--hard"]);
-        self.site.git(&["clean", "--force"]);
-    }
 }
 
 async fn a_broken_build_returns_whole_and_keeps_a_later_change(argo: &ArgoCd) {
@@ -654,14 +521,5 @@ async fn each_kind_of_broken_push_gets_its_patch() {
         a_quota_is_raised_and_the_container_goes_only_by_choice(&argo).boxed_local(),
         the_way_back_skips_a_commit_that_failed_too(&argo).boxed_local(),
     ];
-    // One kind that fails must not hide the results of the others.
-    let caught = kinds.map(|kind| std::panic::AssertUnwindSafe(kind).catch_unwind());
-    let results: Vec<_> = stream::iter(caught)
-        .buffer_unordered(CONCURRENT_SITES)
-        .collect()
-        .await;
-    assert!(
-        results.iter().all(Result::is_ok),
-        "the failures are printed above"
-    );
+    run_all(kinds).await;
 }

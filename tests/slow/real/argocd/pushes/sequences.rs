@@ -3,17 +3,23 @@
 use std::collections::BTreeMap;
 
 use fastrand::Rng;
-use futures::{StreamExt, stream};
+use futures::{StreamExt, future::join_all, stream};
 use serde_json::Value;
 
 use super::{
+    live_fields::not_applied,
     model::{Change, LAYOUTS, Layout, Model, TAG},
-    site::{Site, awaits_confirmation, has_condition, stopped_for},
+    site::{Site, awaits_confirmation, has_condition, is_deleting, stopped_for},
 };
-use crate::{real::argocd::server::ArgoCd, support::soak};
+use crate::{
+    real::argocd::{server::ArgoCd, setup::Setup},
+    support::soak,
+};
 
-/// The number of repositories that are pushed to at once.
-const CONCURRENT_SITES: usize = 4;
+/// The number of installations that run at once.
+const CONCURRENT_INSTALLATIONS: usize = 2;
+
+type Pvcs = BTreeMap<String, Value>;
 
 /// What Argo CD made of one push.
 struct Outcome {
@@ -23,8 +29,10 @@ struct Outcome {
     has_failed: bool,
     waits: bool,
     lost: Vec<String>,
-    /// The PVCs that still have `Force` and `Replace` in the cluster, so that the next sync deletes them.
-    awaiting_replacement: Vec<String>,
+    /// The PVCs that the push left alone, and one more sync of the same commit deleted.
+    lost_at_next_sync: Vec<String>,
+    /// The changed fields that did not reach the cluster.
+    not_applied: Vec<String>,
     /// The PVCs that still exist, although no Application has a manifest for them any more.
     out_of_git: Vec<String>,
     /// An Application that is deleted and one that is new race for their objects.
@@ -45,20 +53,34 @@ fn has_failed(app: &Value) -> bool {
             )
 }
 
-fn is_replaced_by_sync(pvc: &Value) -> bool {
-    pvc["metadata"]["annotations"]["argocd.argoproj.io/sync-options"] == "Force=true,Replace=true"
+/// Returns the PVCs in an Application's status by `namespace/name`, each with whether it is to be pruned.
+fn pvcs_of(app: &Value) -> impl Iterator<Item = (String, bool)> {
+    let resources = app["status"]["resources"].as_array().into_iter().flatten();
+    resources
+        .filter(|resource| resource["kind"] == "PersistentVolumeClaim")
+        .map(|resource| {
+            let key = ["namespace", "name"].map(|field| resource[field].as_str().unwrap());
+            (key.join("/"), resource["requiresPruning"] == true)
+        })
 }
 
-/// Whether an Application has a manifest for a PVC.
-fn deploys(app: &Value, pvc: &Value) -> bool {
-    let mut resources = app["status"]["resources"].as_array().into_iter().flatten();
-    resources.any(|resource| {
-        resource["kind"] == "PersistentVolumeClaim"
-            && ["namespace", "name"]
-                .iter()
-                .all(|field| resource[field] == pvc["metadata"][field])
-            && resource["requiresPruning"] != true
-    })
+/// Returns the PVCs that are gone or were replaced.
+fn lost(before: &Pvcs, after: &Pvcs) -> Vec<String> {
+    let uid = |pvcs: &Pvcs, key| pvcs.get(key).map(|pvc| pvc["metadata"]["uid"].clone());
+    let keys = before.keys();
+    keys.filter(|key| uid(before, *key) != uid(after, *key))
+        .cloned()
+        .collect()
+}
+
+/// Syncs each Application that has such a PVC, unless it cannot sync.
+async fn sync_again(site: &Site<'_>, is_wanted: impl Fn(&str, bool) -> bool) {
+    for app in site.applications().await {
+        let has_one = pvcs_of(&app).any(|(key, is_extra)| is_wanted(&key, is_extra));
+        if has_one && !has_failed(&app) && !awaits_confirmation(&app) && !is_deleting(&app) {
+            site.sync(&app).await;
+        }
+    }
 }
 
 /// Returns what a report has got wrong.
@@ -76,8 +98,8 @@ fn mistakes(report: &Value, outcome: &Outcome, has_login: bool) -> Vec<String> {
     // A sync that fails or waits deletes it later.
     let is_put_off = outcome.has_failed || outcome.waits || outcome.has_race;
     for pvc in stopped.iter().filter(|pvc| !outcome.lost.contains(pvc)) {
-        // Only a login shows whether a push starts a sync. Removing a field from a replaced object does not.
-        let awaits_sync = !has_login && outcome.awaiting_replacement.contains(pvc);
+        // Only a login shows whether a push starts a sync.
+        let awaits_sync = !has_login && outcome.lost_at_next_sync.contains(pvc);
         // Without a login, a removed manifest is a deletion whatever its Application does.
         let is_removed = !has_login && outcome.out_of_git.contains(pvc);
         if shows_what_runs && !is_put_off && !awaits_sync && !is_removed {
@@ -93,6 +115,9 @@ fn mistakes(report: &Value, outcome: &Outcome, has_login: bool) -> Vec<String> {
     if report["green"] == true && !(has_login && outcome.is_synced) {
         mistakes.push("it was green, and did not end Synced".into());
     }
+    if report["green"] == true && !outcome.not_applied.is_empty() {
+        mistakes.push(format!("it was green, but {:?}", outcome.not_applied));
+    }
     mistakes
 }
 
@@ -105,15 +130,20 @@ struct Tally {
 
 async fn play(argo: &ArgoCd, index: usize, layout: Layout, seed: u64, pushes: usize) -> Tally {
     let mut rng = Rng::with_seed(seed);
-    let site = Site::new(argo, &format!("s{index}"));
-    let mut model = Model::new(layout);
+    let site = Site::new(argo, &format!("s{index}")).with_account();
+    let mut model = Model::new(layout).with_database();
     let mut files = model.files(&site);
     site.commit(&files);
     site.git(&["tag", TAG]);
+    if let Some(namespace) = model.labelled_namespace(&site) {
+        site.manage(&namespace).await;
+    }
     site.deploy().await;
     let mut tally = Tally::default();
     let mut history = Vec::new();
     for _ in 0..pushes {
+        site.fill_databases().await;
+        let manifests = model.manifests(&site);
         let mut changes = Vec::new();
         while model.files(&site) == files || changes.len() < 2 && rng.usize(..4) == 0 {
             changes.push(model.change(&mut rng));
@@ -126,33 +156,33 @@ async fn play(argo: &ArgoCd, index: usize, layout: Layout, seed: u64, pushes: us
             (site.check("admin").await, true),
             (site.check("bad").await, false),
         ];
+        if let Some(namespace) = model.labelled_namespace(&site) {
+            site.manage(&namespace).await;
+        }
         site.push().await;
+        // Self-healing prunes the PVC of a pruned StatefulSet, but only after a pause.
+        sync_again(&site, |key, is_extra| is_extra && key.contains("/data-db")).await;
         let after = site.pvcs().await;
         let apps = site.applications().await;
-        let is_lost = |(key, pvc): &(&String, &Value)| {
-            after
-                .get(*key)
-                .is_none_or(|now| now["metadata"]["uid"] != pvc["metadata"]["uid"])
-        };
+        let not_applied = not_applied(argo, &manifests, &model.manifests(&site)).await;
+        let mut spared = stopped_for(&reports[1].0);
+        spared.retain(|key| !lost(&before, &after).contains(key));
+        sync_again(&site, |key, is_extra| {
+            !is_extra && spared.contains(&key.into())
+        })
+        .await;
+        let deployed: Vec<_> = apps.iter().flat_map(pvcs_of).collect();
         let outcome = Outcome {
             was_synced,
             is_synced: all_synced(&apps),
             has_failed: apps.iter().any(has_failed),
             waits: apps.iter().any(awaits_confirmation),
-            lost: before
-                .iter()
-                .filter(is_lost)
-                .map(|(key, _)| key.clone())
-                .collect(),
-            awaiting_replacement: after
-                .iter()
-                .filter(|(_, pvc)| is_replaced_by_sync(pvc))
-                .map(|(key, _)| key.clone())
-                .collect(),
+            lost: lost(&before, &after),
+            lost_at_next_sync: lost(&after, &site.pvcs().await),
+            not_applied,
             out_of_git: after
-                .iter()
-                .filter(|(_, pvc)| !apps.iter().any(|app| deploys(app, pvc)))
-                .map(|(key, _)| key.clone())
+                .into_keys()
+                .filter(|key| !deployed.contains(&(key.clone(), false)))
                 .collect(),
             has_race: changes.contains(&Change::Rename)
                 || changes.contains(&Change::TogglePruning)
@@ -173,8 +203,8 @@ async fn play(argo: &ArgoCd, index: usize, layout: Layout, seed: u64, pushes: us
                     })
                     .collect();
                 let text = format!(
-                    "{}, login {has_login}: {mistake}\n  {history:?}\n  {model:?}\n  {report}\n  {states:?}",
-                    site.name
+                    "{}, login {has_login}: {mistake}\n  {:?}\n  {history:?}\n  {model:?}\n  {report}\n  {states:?}",
+                    site.name, argo.setup
                 );
                 println!("{text}");
                 tally.mistakes.push(text);
@@ -195,21 +225,34 @@ async fn play(argo: &ArgoCd, index: usize, layout: Layout, seed: u64, pushes: us
     tally
 }
 
+/// Plays some repositories, each with its number and seed, on one installation.
+async fn play_on(setup: Setup, sites: Vec<(usize, u64)>) -> Option<Vec<Tally>> {
+    let argo = ArgoCd::start_as(setup).await?.with_application_sets().await;
+    let plays = sites.into_iter().map(|(index, seed)| {
+        let layout = LAYOUTS[index % LAYOUTS.len()];
+        play(&argo, index, layout, seed, soak::size(5, 10))
+    });
+    Some(join_all(plays).await)
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn argo_cd_agrees_with_the_check_on_sequences_of_pushes() {
-    let Some(argo) = ArgoCd::start().await else {
-        return;
-    };
-    let argo = argo.with_application_sets().await;
-    let mut rng = Rng::with_seed(soak::seed(84));
-    let layouts = LAYOUTS.into_iter().cycle().take(soak::size(2, 20));
-    let plays = layouts
-        .enumerate()
-        .map(|(index, layout)| play(&argo, index, layout, rng.u64(..), soak::size(5, 10)));
-    let tallies: Vec<Tally> = stream::iter(plays)
-        .buffer_unordered(CONCURRENT_SITES)
+    let mut rng = Rng::with_seed(soak::seed(85));
+    let setups: Vec<Setup> = (0..soak::size(1, 5))
+        .flat_map(|_| Setup::draw(&mut rng))
+        .collect();
+    let mut sites = (0..).map(|index| (index, rng.u64(..)));
+    let plays = setups
+        .into_iter()
+        .map(|setup| play_on(setup, sites.by_ref().take(soak::size(1, 2)).collect()));
+    let played: Vec<_> = stream::iter(plays)
+        .buffer_unordered(CONCURRENT_INSTALLATIONS)
         .collect()
         .await;
+    let Some(played) = played.into_iter().collect::<Option<Vec<_>>>() else {
+        return;
+    };
+    let tallies: Vec<Tally> = played.into_iter().flatten().collect();
     let mut counts = BTreeMap::<&str, usize>::new();
     for (result, count) in tallies.iter().flat_map(|tally| &tally.counts) {
         *counts.entry(result).or_default() += count;

@@ -9,7 +9,10 @@ use tokio::task::spawn_blocking;
 use crate::{
     common::{run::Run, system::search_path},
     real::{
-        argocd::server::{APPS, ArgoCd, NAMESPACE, REFRESH},
+        argocd::{
+            server::{APPS, ArgoCd, NAMESPACE, REFRESH},
+            setup::grant,
+        },
         cluster::until,
     },
 };
@@ -17,6 +20,7 @@ use crate::{
 const SETS: &str = "/apis/argoproj.io/v1alpha1/namespaces/argocd/applicationsets";
 const SET_REFRESH: &str = "argocd.argoproj.io/application-set-refresh";
 const APPROVED: &str = "argocd.argoproj.io/deletion-approved";
+pub const MANAGED_BY: &str = "argocd.argoproj.io/managed-by";
 const MERGE: &str = "application/merge-patch+json";
 
 /// After this many refreshes, an Application counts as one that stays OutOfSync.
@@ -129,6 +133,40 @@ impl<'a> Site<'a> {
         site
     }
 
+    /// Gives the program an Argo CD account, from which it learns the version.
+    pub fn with_account(self) -> Self {
+        let home = self.argo.cluster.folder.path().join(&self.name);
+        let folder = home.join(".config/redbutton");
+        fs::create_dir_all(&folder).unwrap();
+        fs::write(folder.join("config.toml"), self.argo.account()).unwrap();
+        self
+    }
+
+    /// Does what the operator does for a labelled namespace. A real sync is retried until it has.
+    pub async fn manage(&self, namespace: &str) {
+        let manifest = json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": namespace, "labels": {MANAGED_BY: NAMESPACE}}});
+        let path = format!("/api/v1/namespaces/{namespace}?fieldManager=operator");
+        let apply = "application/apply-patch+yaml";
+        let cluster = &self.argo.cluster;
+        cluster
+            .request("PATCH", &path, apply, &manifest)
+            .await
+            .unwrap();
+        grant(cluster, namespace, "admin").await;
+    }
+
+    /// Starts a sync like an automatic one, and waits for its end.
+    pub async fn sync(&self, app: &Value) {
+        let policy = &app["spec"]["syncPolicy"];
+        let sync =
+            json!({"prune": policy["automated"]["prune"], "syncOptions": policy["syncOptions"]});
+        let path = format!("{APPS}/{}", name(app));
+        self.argo
+            .patch(&path, json!({"operation": {"sync": sync}}))
+            .await;
+        self.settle().await;
+    }
+
     pub fn source(&self, path: &str) -> Value {
         json!({"repoURL": self.url, "targetRevision": "main", "path": path})
     }
@@ -161,7 +199,7 @@ impl<'a> Site<'a> {
 
     /// Commits these files in place of all others.
     pub fn commit(&self, files: &Files) {
-        self.git(&["rm", "-rq", "--ignore-unmatch", "."]);
+        self.git(&["rm", "-rqf", "--ignore-unmatch", "."]);
         let own = Files::from([
             ("root.yaml".into(), self.root().to_string()),
             ("argocd-apps/README".into(), String::new()),
@@ -321,6 +359,31 @@ impl<'a> Site<'a> {
             .filter(|pvc| !is_deleting(pvc))
             .map(|pvc| (key(&pvc), pvc))
             .collect()
+    }
+
+    /// Creates the PVC that each StatefulSet would have from its first pod.
+    async fn claim_for_stateful_sets(&self) {
+        for set in self.list("/apis/apps/v1/statefulsets", "namespace").await {
+            if is_deleting(&set) || set["spec"]["replicas"] != 0 {
+                continue;
+            }
+            let mut claim = pvc(&format!("data-{}-0", name(&set)), &Value::Null);
+            claim["metadata"]["labels"] = set["spec"]["selector"]["matchLabels"].clone();
+            let namespace = set["metadata"]["namespace"].as_str().unwrap();
+            let path = format!("/api/v1/namespaces/{namespace}/persistentvolumeclaims");
+            // It may be there from the last push.
+            let created = self
+                .argo
+                .cluster
+                .request("POST", &path, "application/json", &claim);
+            created.await.ok();
+        }
+    }
+
+    /// Gives the StatefulSets their PVCs, between two pushes.
+    pub async fn fill_databases(&self) {
+        self.claim_for_stateful_sets().await;
+        self.settle().await;
     }
 
     /// Gives each pending PVC a volume that is deleted with it, as a provisioner does. Returns whether all are bound.
