@@ -138,7 +138,19 @@ fn deletions(diff: &RepoDiff, syncs: &Syncs) -> Vec<Deletion> {
         return all;
     }
     for written in diff.unrendered_removals(has_data) {
-        let manifest = written.manifest;
+        // The Application that has rendered the file knows its namespace.
+        let is_from_file = |change: &Changed<'_>| {
+            (kind(change.before), name(change.before))
+                == (kind(&written.manifest), name(&written.manifest))
+                && locate(diff, change.index, &(change.object(), FieldPath::default()))
+                    .is_some_and(|(file, _)| file == written.file)
+        };
+        let mut manifest = written.manifest.clone();
+        if namespace(&manifest).is_empty()
+            && let Some(rendered) = syncs.objects().find(is_from_file)
+        {
+            manifest["metadata"]["namespace"] = namespace(rendered.before).into();
+        }
         let is_listed = |known: &Deletion| {
             known.is_automatic
                 && (kind(&known.manifest), name(&known.manifest))

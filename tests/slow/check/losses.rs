@@ -260,3 +260,18 @@ fn a_new_application_replaces_the_pvc_that_another_one_leaves() {
     );
     assert_says(&repository, 2, &["PVC data: Force with Replace deletes it"]);
 }
+
+#[test]
+fn a_removed_manifest_has_the_namespace_of_its_removed_application() {
+    let options = "annotations: {argocd.argoproj.io/sync-options: Delete=false}";
+    let Some(repository) = shop(&PVC.replace("data}", &format!("data, {options}}}"))) else {
+        return;
+    };
+    repository.git(&["rm", "-r", APP, "shop"]);
+    repository.commit_all("Remove the shop");
+    let run = super::shop::check(&repository, &["-o", "json"]);
+    let report: serde_json::Value = serde_json::from_str(&run.stdout).unwrap();
+    let first = &report["findings"][0];
+    assert_eq!(first["severity"], "critical", "{report}");
+    assert_eq!(first["object"]["namespace"], "shop", "{report}");
+}
