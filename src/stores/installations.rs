@@ -48,7 +48,10 @@ pub(crate) fn load(ctx: &Ctx) -> Installations {
 
 /// Stores what has just been read. Without the file, the offline check only knows less.
 pub(crate) fn save(ctx: &Ctx, installations: &Installations) {
-    let Some(file) = file(ctx).filter(|_| load(ctx) != *installations) else {
+    if load(ctx) == *installations {
+        return;
+    }
+    let Some(file) = file(ctx) else {
         return;
     };
     let stored = Stored {
@@ -61,7 +64,7 @@ pub(crate) fn save(ctx: &Ctx, installations: &Installations) {
     }
 }
 
-/// Whether the `argocd` command is logged in to a server that is none of the known addresses.
+/// Whether the `argocd` command is logged in to a server that is not known to be this Argo CD.
 pub(crate) fn is_cli_elsewhere(ctx: &Ctx, installations: &Installations) -> bool {
     let configured = ctx
         .config
@@ -75,8 +78,7 @@ pub(crate) fn is_cli_elsewhere(ctx: &Ctx, installations: &Installations) -> bool
         argocd::cli_server(&files.find(|file| file.exists())?)
     };
     let named = env::var("ARGOCD_SERVER").ok().filter(|one| !one.is_empty());
-    !known.is_empty()
-        && named
-            .or_else(logged_in)
-            .is_some_and(|server| !known.iter().any(|url| argocd::is_same_server(url, &server)))
+    named
+        .or_else(logged_in)
+        .is_some_and(|server| !known.iter().any(|url| argocd::is_same_server(url, &server)))
 }
