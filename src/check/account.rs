@@ -36,14 +36,13 @@ pub(super) fn close(report: &mut CheckReport, diff: &RepoDiff, syncs: &Syncs) {
         .findings
         .iter()
         .any(|finding| finding.severity > Severity::Note || finding.check == CheckKind::Pruning);
-    let proof = (!has_objection).then_some(Green(()));
     for app in &mut report.applications {
         let mut gaps = report.not_checked.iter().chain(&report.suppressed);
         let affected = Vec::from_iter(with_changed_children(diff, app.index));
         let is_open = gaps.any(|gap| affected.iter().any(|at| gap.concerns(*at)));
-        app.green = proof.filter(|_| !is_open);
+        app.green = (!has_objection && !is_open).then_some(Green(()));
     }
-    report.green = proof.filter(|_| report.not_checked.is_empty());
+    report.green = (!has_objection && report.not_checked.is_empty()).then_some(Green(()));
 }
 
 /// Returns the position of an Application, and those of the Applications that it changes.

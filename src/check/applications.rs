@@ -44,7 +44,10 @@ impl Checker {
                 revisions.branch.urls.push(url.into());
             }
         }
-        let alias = revisions.branch.urls.get(own).filter(|_| !is_named);
+        if is_named {
+            return None;
+        }
+        let alias = revisions.branch.urls.get(own);
         alias.map(|url| without_credentials(url))
     }
 
@@ -76,7 +79,10 @@ impl Checker {
                 self.has_server(),
             ));
             let set = app.parent.filter(|parent| diff.apps[*parent].is_set());
-            if let Some(set) = set.filter(|_| app.is_redefined() && !app.new.is_null()) {
+            if let Some(set) = set
+                && app.is_redefined()
+                && !app.new.is_null()
+            {
                 results.extend(self.validate_generated(set, app, syncs).await);
             }
         }

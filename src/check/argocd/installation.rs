@@ -55,8 +55,12 @@ impl Instances {
     pub(in crate::check) fn of(&self, app: &Value) -> Arc<Installation> {
         let own = self.0.get(argocd_namespace(app));
         // A new Application has no status yet, and may be outside the namespace of its Argo CD.
-        let only = || self.0.values().next().filter(|_| self.0.len() == 1);
-        own.or_else(only).cloned().unwrap_or_default()
+        let found = if self.0.len() == 1 {
+            self.0.values().next()
+        } else {
+            own
+        };
+        found.cloned().unwrap_or_default()
     }
 }
 

@@ -152,10 +152,10 @@ impl Checker {
                 ""
             },
         };
-        let reader = self
-            .reader
-            .as_ref()
-            .filter(|_| self.silence.get().is_none())?;
+        if self.silence.get().is_some() {
+            return None;
+        }
+        let reader = self.reader.as_ref()?;
         reader.account_may(&account, permission).await.ok()
     }
 
@@ -263,7 +263,7 @@ impl Checker {
         let mut result = result
             .at(Default::default())
             .causing(causes::ARGOCD_RBAC_FORBIDDEN, repair.flatten());
-        if let Some(namespace) = declared.filter(|_| needs_label) {
+        if needs_label && let Some(namespace) = declared {
             let object = object_of(namespace.after);
             result.place = (object.clone(), Default::default());
             result.object = object;

@@ -37,11 +37,11 @@ impl Checker {
             if !is_gone || object.kind != Kind::StatefulSet.as_str() {
                 continue;
             }
-            let set = self
-                .inventory
-                .stateful_sets
-                .get(&object.key)
-                .filter(|_| is_live);
+            let set = if is_live {
+                self.inventory.stateful_sets.get(&object.key)
+            } else {
+                None
+            };
             let Some(mark) = Mark::of(&argocd, app_name, set.map(|set| &set.meta)) else {
                 continue;
             };

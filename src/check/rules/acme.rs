@@ -92,7 +92,10 @@ pub(crate) fn examine(
     syncs: &Syncs,
     future: &Inventory,
 ) -> Option<ObjectResult> {
-    let issuer = issuer_of(change.after).filter(|_| change.sync.is_here)?;
+    if !change.sync.is_here {
+        return None;
+    }
+    let issuer = issuer_of(change.after)?;
     let (field, name) = internal_name(change.after)?;
     if issuer_of(change.before).as_ref() == Some(&issuer)
         && field.get(change.before).is_some_and(|old| old == name)

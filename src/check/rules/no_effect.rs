@@ -167,7 +167,10 @@ fn merged_ports(change: Changed<'_>) -> Option<ObjectResult> {
         && hook(change.after).is_empty()
         && !change.has_option("ServerSideApply")
         && !change.has_option("Replace");
-    let key = merge_key(change.after, "ports").filter(|_| is_patched)?;
+    if !is_patched {
+        return None;
+    }
+    let key = merge_key(change.after, "ports")?;
     let mut leaves = FieldPath::leaves(change.after).into_iter();
     let (field, number) = leaves.find(|(field, number)| {
         if !field.key_names().ends_with(&["ports", key]) {

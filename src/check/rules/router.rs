@@ -65,9 +65,8 @@ fn routes(inventory: &Inventory, within: &str) -> Vec<(ObjectRef, Key)> {
     let mut all = Vec::new();
     let routes = inventory.custom("Route").into_iter();
     for route in routes.flat_map(|table| table.in_namespace(within)) {
-        if let Some(service) = route
-            .text("spec.to.name")
-            .filter(|_| route.meta.owners.is_empty())
+        if route.meta.owners.is_empty()
+            && let Some(service) = route.text("spec.to.name")
         {
             all.push((route.reference(), Key::new(within, service)));
         }
@@ -150,7 +149,10 @@ pub(crate) fn examine(
                 .find(|change| change.object().kind == policy.kind)
                 .or_else(|| nearby().find(|change| change.object() == route))
                 .or_else(|| nearby().next());
-            let Some(cause) = cause.filter(|_| known.iter().all(|old| old.route != route)) else {
+            if known.iter().any(|old| old.route == route) {
+                continue;
+            }
+            let Some(cause) = cause else {
                 continue;
             };
             let reason = format!(

@@ -154,7 +154,10 @@ fn owns(fields: &Value, value: &Value, field: &[PathStep]) -> bool {
     let Some(owned) = fields.as_object() else {
         return false;
     };
-    let Some((step, below)) = field.split_first().filter(|_| !owned.is_empty()) else {
+    if owned.is_empty() {
+        return true;
+    }
+    let Some((step, below)) = field.split_first() else {
         return true;
     };
     let item = child(value, step);

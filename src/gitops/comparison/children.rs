@@ -156,7 +156,10 @@ fn differences(path: &FieldPath, old: &Value, new: &Value, edits: &mut Vec<Field
 impl AppDiff {
     /// Returns the names that an ApplicationSet gives to several Applications.
     pub(crate) fn repeated_names(&self, side: Side) -> Vec<&str> {
-        let build = self.build(side).filter(|_| self.is_set());
+        if !self.is_set() {
+            return Vec::new();
+        }
+        let build = self.build(side);
         let all = applications(build.map_or(&[], |build| &build.objects));
         all.filter(|app| doubt(app).is_none())
             .map(name)

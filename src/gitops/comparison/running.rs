@@ -124,10 +124,10 @@ impl RepoDiff {
         // An error about a whole file is put at its first line, which then says nothing.
         let has_line = new.line > 1 || !self.changed.contains(&new.file);
         let line = head.lines().nth(new.line.saturating_sub(1));
-        let line = line.filter(|_| has_line);
         let is_at_same_place = old.file == new.file || !self.changed.contains(&new.file);
         is_at_same_place && gist(old) == gist(new)
-            || line.is_some_and(|line| base.lines().any(|old| old == line))
+            || has_line
+                && line.is_some_and(|line| base.lines().any(|old| old == line))
                 && (!new.message.starts_with("invalid YAML")
                     || syntax_error_in(&new.file, &base).is_some())
     }

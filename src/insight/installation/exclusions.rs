@@ -27,7 +27,10 @@ pub(crate) fn starved_services<'i>(
     app: &'i App,
 ) -> Vec<(&'i Arc<Service>, &'i Condition)> {
     let mut found = Vec::new();
-    for (condition, name) in warnings(app).filter(|_| app.deploys_beside_itself()) {
+    if !app.deploys_beside_itself() {
+        return found;
+    }
+    for (condition, name) in warnings(app) {
         // An EndpointSlice usually has a suffix after the name of its Service.
         let listed = app.resources.iter().filter(|resource| {
             resource.kind == Kind::Service.as_str() && name.starts_with(&*resource.name)
