@@ -127,6 +127,8 @@ fn compare(world: &World, app: &Value, now: Timestamp) {
             "Failed to load target state: failed to generate manifest for source 1 of 1: {error}"
         );
         status["sync"]["status"] = json!("Unknown");
+        // Argo CD records the branch in place of a commit that it cannot render.
+        status["sync"]["revision"] = app["spec"]["source"]["targetRevision"].clone();
         status["conditions"] = json!([{"type": "ComparisonError", "message": message}]);
     }
     let changed = status["health"]["status"] != app["status"]["health"]["status"];
