@@ -55,10 +55,15 @@ impl User {
         self.world.folder.path().join(name).display().to_string()
     }
 
-    /// Runs `init` in a terminal, in the home directory.
+    /// Runs `init --all`, because the lab's Argo CD has an address that its cluster does not show.
     fn init(&self, variables: &[(&str, &str)]) -> Screen {
+        self.in_terminal(&["init", "--all"], variables)
+    }
+
+    /// Runs the program in a terminal, in the home directory.
+    fn in_terminal(&self, arguments: &[&str], variables: &[(&str, &str)]) -> Screen {
         let kubeconfig = self.lab_file("kubeconfig");
-        let mut command = program(&["init"], self.home.path(), Some(Path::new(&kubeconfig)));
+        let mut command = program(arguments, self.home.path(), Some(Path::new(&kubeconfig)));
         command.cwd(self.home.path());
         for name in ["REDBUTTON_CONFIG", "ARGOCD_AUTH_TOKEN", "PROXMOX_TOKEN"] {
             command.env_remove(name);
@@ -492,4 +497,24 @@ fn if_the_guard_is_refused_enter_shows_the_patch_of_a_class_without_writing_it()
     let (_, printed) = screen.end();
     assert!(printed.contains("the guard is not installed"), "{printed}");
     assert_eq!(fs::read_to_string(&file).unwrap(), manifest);
+}
+
+#[test]
+fn it_asks_only_about_what_it_finds_or_needs_and_takes_the_progress_file() {
+    let user = User::new();
+    user.clone_repository();
+    fs::write(user.home.path().join("PROGRESS.md"), "# Progress\n").unwrap();
+    let mut screen = user.in_terminal(&["init"], &[]);
+    let questions = [
+        ("Address of Proxmox VE", ""),
+        ("Keep them?", ""),
+        ("Install the pre-push hook?", ""),
+    ];
+    answer(&mut screen, &questions);
+    let (code, printed) = screen.end();
+    assert_eq!(code, 0, "{printed}");
+    assert!(!printed.contains("Address of Prometheus"), "{printed}");
+    let config: Value = toml::from_str(&fs::read_to_string(user.config()).unwrap()).unwrap();
+    let progress = config["journal"]["progress"].as_str().unwrap();
+    assert!(progress.ends_with("/PROGRESS.md"), "{progress}");
 }

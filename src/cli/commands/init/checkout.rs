@@ -5,7 +5,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use super::{InitError, Setup, heading};
+use super::{InitError, Setup, entry, heading};
 use crate::{
     config::expand,
     domain::join_truncated,
@@ -60,6 +60,31 @@ pub(super) fn choose(setup: &mut Setup) -> Result<(), InitError> {
     setup.save(|editor| {
         for url in &urls {
             editor.add_repository(url, root);
+        }
+    })
+}
+
+/// Saves the PROGRESS.md of a checkout as the file for notes, unless there is one.
+pub(super) fn take_progress_log(setup: &mut Setup) -> Result<(), InitError> {
+    let configured = checkouts_of(&setup.ctx, None).configured.into_iter();
+    let mut files = configured.map(|(_, folder)| folder.join("PROGRESS.md"));
+    let (None, Some(file)) = (
+        &setup.ctx.config.journal.progress,
+        files.find(|file| file.is_file()),
+    ) else {
+        return Ok(());
+    };
+    let path = file.display().to_string();
+    setup
+        .checklist
+        .pass(&format!("{path} takes the notes on your work"));
+    setup.save(|editor| {
+        let section = editor
+            .document()
+            .entry("journal")
+            .or_insert_with(toml_edit::table);
+        if let Some(table) = section.as_table_like_mut() {
+            entry::replace(table, "progress", toml_edit::value(&path));
         }
     })
 }

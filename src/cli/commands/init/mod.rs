@@ -47,6 +47,9 @@ pub(crate) struct InitArgs {
     /// Only print the Kubernetes role that allows all reading, for `kubectl apply -f -`
     #[arg(long)]
     role: bool,
+    /// Also ask for the servers that are not found in the cluster
+    #[arg(long, conflicts_with = "role")]
+    all: bool,
 }
 
 /// The reason why a source, or the whole setup, was not finished.
@@ -75,6 +78,8 @@ struct Setup {
     /// Has the configuration as it was at the start.
     ctx: Ctx,
     prompter: Prompter,
+    /// Whether to ask for the address of a server that was not found.
+    asks_for_all: bool,
     checklist: Checklist,
     /// `None` unless the cluster was read.
     cluster: Option<Snapshot>,
@@ -107,6 +112,7 @@ pub(crate) async fn run(
     let mut setup = Setup {
         ctx,
         prompter: Prompter { can_ask },
+        asks_for_all: args.all,
         checklist: Checklist::new(),
         cluster: None,
         repositories: BTreeSet::new(),
@@ -143,6 +149,7 @@ impl Setup {
         cluster::connect(self).await?;
         server::argocd(self).await?;
         unless_skipped(checkout::choose(self))?;
+        unless_skipped(checkout::take_progress_log(self))?;
         server::monitoring(self, MonitoringServer::Prometheus).await?;
         server::monitoring(self, MonitoringServer::Alertmanager).await?;
         server::proxmox(self).await?;
@@ -153,7 +160,7 @@ impl Setup {
         steps::print(&self.steps);
         if self.prompter.can_ask {
             say!(
-                "\nRun `redbutton init` again to add what you skipped.\nNext: `redbutton doctor` checks everything, and `redbutton` opens the console."
+                "\nRun `redbutton init` again to add what you skipped, with --all for a server that was not found.\nNext: `redbutton doctor` checks everything, and `redbutton` opens the console."
             );
         } else {
             say!(

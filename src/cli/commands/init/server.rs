@@ -188,7 +188,11 @@ async fn add(
     found: Option<&FoundAddress>,
 ) -> Result<bool, InitError> {
     let name = title(&backend);
+    // Nothing in the cluster shows Proxmox VE.
+    let was_searched = setup.inventory().is_some() && !matches!(backend, Backend::Proxmox(_));
+    let is_absent = found.is_none() && was_searched && !setup.asks_for_all;
     let result = match found.filter(|address| address.forward.is_none()) {
+        _ if is_absent => Err(InitError::Skipped),
         Some(route) if route.is_openshift_monitoring() => {
             add_route(setup, backend, &route.url).await
         }

@@ -62,8 +62,6 @@ async fn init_leads_to_a_passing_doctor_and_a_patch() {
                 ("Log in with", ""),
                 ("Where is the token?", ""),
                 ("Name of the variable", ""),
-                ("Address of Prometheus", ""),
-                ("Address of Alertmanager", ""),
                 ("Address of Proxmox VE", &pve),
             ],
         );
