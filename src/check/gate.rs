@@ -58,6 +58,7 @@ impl Checker {
         let mut checked = CheckedPush {
             apps: diff.apps.into_iter().zip(syncs.all).collect(),
             unread,
+            is_green: report.green.is_some(),
             not_checked: report
                 .not_checked
                 .into_iter()
@@ -76,8 +77,12 @@ impl Checker {
                 |place| format!("{} ({place})", finding.message),
             );
             match finding.check {
+                CheckKind::Immutable => {
+                    checked
+                        .immutable
+                        .push((finding.object.clone(), text, finding.is_failure()))
+                }
                 _ if !finding.is_failure() => checked.warnings.push(text),
-                CheckKind::Immutable => checked.immutable.push((finding.object, text)),
                 _ => checked.failures.push(text),
             }
         }

@@ -27,7 +27,9 @@ impl CheckReport {
         };
         for app in broken {
             for path in scratch.corrected_paths(&app.new) {
-                scratch.edit_path(&path).ok();
+                if scratch.edit_path(&path).is_ok() {
+                    self.corrected_paths.push(path.summary);
+                }
             }
         }
         let mut edited_apps = Vec::new();

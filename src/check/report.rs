@@ -106,6 +106,9 @@ pub(crate) struct CheckReport {
     pub patch: Option<String>,
     #[serde(skip)]
     pub(super) repairable: Vec<ObjectResult>,
+    /// The summaries of the paths that `patch` corrects.
+    #[serde(skip)]
+    pub(super) corrected_paths: Vec<String>,
     /// What to do about the secrets that it has found.
     #[serde(skip)]
     pub(super) leak_advice: Vec<String>,
@@ -303,8 +306,8 @@ impl CheckReport {
                 .repairable
                 .iter()
                 .filter_map(|result| result.repair.as_ref());
-            let summaries: Vec<&str> =
-                distinct(repairs.clone().map(|repair| &*repair.summary)).collect();
+            let of_objects = repairs.clone().map(|repair| &repair.summary);
+            let summaries = Vec::from_iter(distinct(self.corrected_paths.iter().chain(of_objects)));
             lines.push(format!(
                 "→ {}: redbutton check --patch | git apply",
                 join_truncated(&summaries, 3)

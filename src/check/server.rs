@@ -82,7 +82,7 @@ impl Checker {
             .iter()
             .all(|result| matches!(result.outcome, Admission::Open(_)))
         {
-            let found = manifests::without_server(change).into_iter();
+            let found = manifests::without_server(change, &self.inventory).into_iter();
             results.extend(found.chain(validation::without_server(change, syncs)));
             if !self.has_server() && !results.iter().any(ObjectResult::is_refusal) {
                 let passed = Admission::Passed("it fits its type, as far as that is known".into());
@@ -229,9 +229,7 @@ impl Checker {
             ApplyDryRun::NotRun(reason) | ApplyDryRun::NoResponse(reason) => {
                 change.not_checked(CheckKind::DryRun, reason)
             }
-            ApplyDryRun::Immutable => {
-                manifests::immutable(change, manifests::changed_immutable(change))
-            }
+            ApplyDryRun::Immutable => manifests::immutable(change, &self.inventory),
             ApplyDryRun::UnknownFields(fields) => change.refused(
                 CheckKind::DryRun,
                 format!("admission refuses the unknown field {}", fields.join(", ")),

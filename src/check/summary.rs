@@ -28,6 +28,9 @@ pub(super) struct AppSummary {
     /// The objects that leave Git, and are deleted or left to prune.
     pub removed: Vec<String>,
     pub deleted: Vec<String>,
+    /// Those of `deleted` that their generator has given a successor.
+    #[serde(skip)]
+    pub regenerated: Vec<String>,
     pub recreated: Vec<String>,
     pub left_to_prune: Vec<String>,
     /// The objects that leave Git, and that no sync deletes.
@@ -114,6 +117,9 @@ pub(super) fn summaries(diff: &RepoDiff, syncs: &Syncs) -> Vec<AppSummary> {
             ..AppSummary::default()
         });
         list(summary).push(label(&object));
+        if change.fate() == Fate::Pruned && change.is_regenerated() {
+            summary.regenerated.push(label(&object));
+        }
         if change.after.is_null() && !summary.left.contains(&label(&object)) {
             summary.removed.push(label(&object));
         }
@@ -153,6 +159,14 @@ fn distinct_names(apps: &[AppSummary], list: fn(&AppSummary) -> &[String]) -> Ve
 
 /// Describes some of the Applications of a push.
 pub(super) fn describe(apps: &[AppSummary], whole_push: &[AppSummary]) -> String {
+    let without_regenerated = |apps: &[AppSummary]| {
+        let mut apps = apps.to_vec();
+        for app in &mut apps {
+            app.deleted.retain(|old| !app.regenerated.contains(old));
+        }
+        apps
+    };
+    let (apps, whole_push) = (&without_regenerated(apps), without_regenerated(whole_push));
     let all = |list: fn(&AppSummary) -> &[String]| {
         Vec::from_iter(apps.iter().flat_map(list).map(String::as_str))
     };
@@ -186,6 +200,11 @@ pub(super) fn describe(apps: &[AppSummary], whole_push: &[AppSummary]) -> String
             ["is left to prune", "are left to prune"],
         ),
         clause(all(|app| &app.left), "object", ["stays", "stay"]),
+        clause(
+            all(|app| &app.regenerated),
+            "generated object",
+            ["is replaced", "are replaced"],
+        ),
         (!recreated.is_empty()).then(|| {
             format!(
                 "Argo CD deletes and recreates {}",
@@ -198,7 +217,7 @@ pub(super) fn describe(apps: &[AppSummary], whole_push: &[AppSummary]) -> String
             [only] => Some(format!("Application {only} goes")),
             several => Some(format!("Applications {} go", join_truncated(several, 4))),
         },
-        is_harmless.then(|| "nothing is pruned".into()),
+        (is_harmless && all(|app| &app.regenerated).is_empty()).then(|| "nothing is pruned".into()),
     ];
     let manual = if apps.iter().any(|app| app.auto_sync) {
         ""

@@ -20,7 +20,10 @@ use crate::{
         command::Classification,
         git::{self, GitChangeError, PreparedFix},
     },
-    insight::diagnosis::{Conclusion, DiagnosisInput},
+    insight::{
+        diagnosis::{Conclusion, DiagnosisInput},
+        repair::{RepairProgress, RepairStage},
+    },
     inventory::Inventory,
     sources::kube::KubeReader,
     stores::runbooks::LazyRunbooks,
@@ -38,6 +41,8 @@ enum JobError {
     Git(#[from] GitChangeError),
     #[error("this cause is no longer found: open the diagnosis again")]
     CauseGone,
+    #[error("the message is empty, so the earlier one stays")]
+    EmptyMessage,
 }
 
 /// What the jobs need of the current context.
@@ -149,6 +154,15 @@ impl FixWorker {
                 same if same == *fix => same,
                 edited => self.fixer().check_edited(&inventory, edited).await,
             },
+            FixJob::EditMessage(mut fix) => {
+                let message =
+                    editor::edit(&self.ui, "COMMIT_EDITMSG", &fix.commit_message(), 1).await?;
+                if message.trim().is_empty() {
+                    return Err(JobError::EmptyMessage);
+                }
+                fix.message = Some(format!("{}\n", message.trim()));
+                *fix
+            }
             FixJob::Plan(gate, change, fix, inventory, now) => {
                 let cluster = self.fixer().checker(&inventory).into_cluster(now);
                 let plan = gate.plan(change, &fix, &cluster).await?;
@@ -171,7 +185,7 @@ impl FixWorker {
         now: Time,
     ) -> Result<FixResult, JobError> {
         let fixer = self.fixer();
-        let subject = match problem {
+        let mut subject = match problem {
             Problem::Cause(brief, index) if brief.is_brief => self
                 .described(inventory, &brief, index, now)
                 .await
@@ -204,11 +218,26 @@ impl FixWorker {
             }
         };
         let runbooks = self.runbooks.clone().await;
+        // The checkout may have changed since the scan.
+        if let FixSubject::Cause(diagnosis, 0) = &mut subject {
+            // Once a fix is synced, the objects may be newer than the diagnosis, and the fix would look like its cause.
+            let fix = diagnosis.repair.as_ref().map(|repair| repair.fix.clone());
+            let repair = fix.map(|fix| RepairProgress::of(fix, inventory, now));
+            if let Some(repair) =
+                repair.filter(|repair| repair.stage == RepairStage::Works && repair.is_under_way())
+            {
+                return Ok(FixResult::Committed(repair.fix.into()));
+            }
+            diagnosis.forget_trace();
+            let trace = Box::pin(fixer.trace(inventory, diagnosis, 0)).await;
+            diagnosis.add_trace(trace, inventory, &runbooks, now);
+        }
         let error = match fixer.propose(inventory, &runbooks, &subject, now).await {
             Ok(proposal) => match self.prepare(&fixer, inventory, proposal).await {
                 Err(JobError::Fix(error)) => error,
                 prepared => return prepared,
             },
+            Err(FixError::Committed(repair)) => return Ok(FixResult::Committed(repair.fix.into())),
             Err(error) => error,
         };
         let place = fixer.place_to_edit(inventory, &subject, &error).await;
@@ -265,7 +294,7 @@ impl FixWorker {
     ) -> bool {
         let runbooks = self.runbooks.clone().await;
         match fixer.propose(inventory, &runbooks, subject, now).await {
-            Ok(_) => true,
+            Ok(_) | Err(FixError::Committed(_)) => true,
             Err(error) => {
                 !error.options().is_empty()
                     || fixer

@@ -2,6 +2,7 @@
 
 mod assistant;
 mod browser;
+mod checkouts;
 mod editor;
 mod fix;
 mod forwards;

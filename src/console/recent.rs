@@ -1,4 +1,4 @@
-//! Reads and writes what the overview says about the past.
+//! Stores the history of the incidents.
 
 use std::{io, path::PathBuf};
 
@@ -8,7 +8,6 @@ use crate::{
     context::Ctx,
     domain::{Text, Time},
     insight::incidents::life::IncidentLog,
-    snapshot::manifests::checkouts_of,
     stores::incident_log,
     tui::{Event, EventSender},
 };
@@ -39,17 +38,4 @@ pub(super) async fn store_incidents(
     if let Ok(event) = stored.await {
         ui.send(event).await.ok();
     }
-}
-
-pub(super) async fn read_subjects(ctx: Ctx, commits: Vec<Text>, ui: EventSender) {
-    let subjects = spawn_blocking(move || {
-        let checkouts = checkouts_of(&ctx, None);
-        commits
-            .into_iter()
-            .filter_map(|id| checkouts.subject_of(&id).map(|subject| (id, subject)))
-            .collect()
-    });
-    ui.send(Event::CommitSubjects(subjects.await.unwrap_or_default()))
-        .await
-        .ok();
 }

@@ -29,8 +29,8 @@ use crate::{
     sources::{config_data::SecretAccess, kube::LogQuery},
     stores::{approvals, journal, keeping::KeepingWatch, runbooks::LazyRunbooks},
     tui::{
-        AssistantRequest, Event, EventSender, Job, JobReceiver, LOG_TAIL, LogRequest, LogStart,
-        Stamped,
+        AssistantRequest, CheckoutJob, Event, EventSender, Job, JobReceiver, LOG_TAIL, LogRequest,
+        LogStart, Stamped,
     },
 };
 
@@ -271,13 +271,16 @@ impl Worker {
             Job::StoreIncidents(server, log) => drop(tokio::spawn(super::recent::store_incidents(
                 ctx, server, log, ui,
             ))),
-            Job::CommitSubjects(commits) => self
-                .session
-                .read(super::recent::read_subjects(ctx, commits, ui)),
             // a context switch must not interrupt a write
             Job::Fix(request) if request.is_write() => {
                 drop(tokio::spawn(self.fixes().serve(request)))
             }
+            Job::Checkout(job @ CheckoutJob::Execute(..)) => {
+                drop(tokio::spawn(super::checkouts::serve(ctx, reader, job, ui)))
+            }
+            Job::Checkout(job) => self
+                .session
+                .read(super::checkouts::serve(ctx, reader, job, ui)),
             Job::Assistant(id, request) => self.serve_question(id, request),
             Job::Fix(request) => self.session.read(self.fixes().serve(request)),
             Job::GitWays(id, inventory, ways) => {

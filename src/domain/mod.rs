@@ -7,6 +7,7 @@
 mod argocd;
 mod backoff;
 mod before_after;
+mod checkout;
 pub(crate) mod cidr;
 mod command_rule;
 pub(crate) mod declared;
@@ -41,6 +42,7 @@ pub use argocd::detail::*;
 pub use argocd::operation::*;
 pub(crate) use backoff::Backoff;
 pub(crate) use before_after::{BeforeAfter, Side};
+pub(crate) use checkout::{CheckoutCommit, CheckoutState};
 pub(crate) use command_rule::CommandRule;
 pub(crate) use declared::{Declared, DeclaredApp, Documents, application_set, repo_path};
 pub(crate) use format::*;

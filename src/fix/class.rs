@@ -43,6 +43,7 @@ impl Fixer {
             proposal,
             app: application::managing(inventory, class).ok()?,
             is_edited: false,
+            message: None,
         })
     }
 }

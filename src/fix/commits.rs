@@ -7,18 +7,22 @@ use tokio::task::spawn_blocking;
 
 use super::{
     FixError, Fixer, application,
+    later::LaterCommits,
     search::{Wanted, search},
 };
 use crate::{
-    domain::{Kind, ObjectRef, SyncStatus, declared::manifest::is_rendered_as, distinct},
+    domain::{
+        BeforeAfter, Kind, ObjectRef, SyncStatus, declared::manifest::is_rendered_as, distinct,
+        edit::FieldPath, repo_path::file_name,
+    },
     gitops::{
-        SourceError,
+        self, SourceError,
         comparison::{AppHistory, Version},
     },
     insight::{
         commits::{
-            BlamedCommit, Failure, GitTrace, Strength, SyncDefect, failing_since, involved,
-            serving_revision,
+            BlamedCommit, Failure, GeneratedKey, GitTrace, Strength, SyncDefect, failing_since,
+            involved, serving_revision,
         },
         diagnosis::{Cause, Diagnosis, causes},
     },
@@ -65,6 +69,45 @@ pub(crate) fn applications_of(
         .collect()
 }
 
+/// Whether a cause rests on nothing but the status of an Application.
+fn is_about(cause: &Cause, app: &ObjectRef) -> bool {
+    cause.object == *app
+        || cause
+            .evidence
+            .iter()
+            .all(|evidence| evidence.object == *app)
+}
+
+fn cannot_build(inventory: &Inventory, cause: &Cause, app: &ObjectRef) -> bool {
+    let live = inventory.apps.get(&app.key);
+    is_about(cause, app) && live.is_some_and(|live| live.cannot_build())
+}
+
+/// Finds the file behind the key of a generated object that a failure names.
+fn generated_key(
+    history: &mut AppHistory,
+    app: &ObjectRef,
+    failure: &Failure,
+) -> Option<GeneratedKey> {
+    let head = history.head.clone();
+    let (object, key) = failure.generated_key(|| history.objects_at(&head).ok()?)?;
+    let diff = history
+        .compare(Version::Empty, Version::Commit(head))
+        .ok()?;
+    let (file, line) = diff.locate(0, &object, &FieldPath::of(&["data", &key]))?;
+    let line = match failure.line_in(&key) {
+        Some(named) if file_name(&file) == key => named,
+        _ => line,
+    };
+    let place = (file, line);
+    Some(GeneratedKey {
+        app: app.clone(),
+        object,
+        key,
+        place,
+    })
+}
+
 impl Fixer {
     /// Runs some work on the history of an Application, if it has a source in Git. It blocks on Git and on rendering.
     pub(super) async fn in_history<T: Send + 'static>(
@@ -87,6 +130,24 @@ impl Fixer {
         done.await??.ok_or_else(|| FixError::NoHistory(app.clone()))
     }
 
+    /// Returns the diff of an Application's files between two commits. A file whose changed lines may hold a
+    /// secret is only named.
+    pub(crate) async fn diff_between(
+        &self,
+        inventory: &Inventory,
+        app: &ObjectRef,
+        commits: BeforeAfter<String>,
+    ) -> Result<String, FixError> {
+        let changes = self
+            .in_history(inventory, app, move |history| history.changes(&commits))
+            .await?;
+        let diffs = changes.iter().map(|change| match gitops::inspect(change) {
+            Ok(_) => gitops::diff_of(change),
+            Err(_) => format!("+++ b/{} (not shown: it may hold a secret)\n", change.file),
+        });
+        Ok(diffs.collect())
+    }
+
     /// Reads what Git shows about one cause of a diagnosis.
     pub(crate) async fn trace(
         &self,
@@ -104,9 +165,16 @@ impl Fixer {
         if cause.id == causes::NODE_RETURNED {
             return trace.into();
         }
+        // Without the pod, nothing tells which commits came after its failure.
+        if diagnosis.subject.kind == Kind::Pod.as_str()
+            && inventory.exists(&diagnosis.subject).is_absent()
+        {
+            trace.gap = Some("its pod is gone".into());
+            return trace.into();
+        }
         let mut apps = applications_of(inventory, diagnosis, cause);
         let mut failure = self.failure(inventory, diagnosis, cause).boxed().await;
-        let absent = failure.absent(inventory);
+        let absent = failure.absent().to_vec();
         // What is missed may have been another Application's.
         let neighbours = inventory.apps.iter().filter(|app| {
             absent
@@ -120,7 +188,7 @@ impl Fixer {
                     self.read_files(inventory, cause, &app, &absent, &mut trace)
                         .await?;
                 }
-                self.read_commits(inventory, &failure, &app, &mut trace)
+                self.read_commits(inventory, (cause, &failure), &app, &mut trace)
                     .await
             };
             match read.boxed().await {
@@ -133,6 +201,7 @@ impl Fixer {
             if strength == Some(Strength::Proven)
                 || strength.is_some() && absent.is_empty()
                 || is_in_manifest
+                || trace.fix.is_some()
             {
                 break;
             }
@@ -180,25 +249,24 @@ impl Fixer {
         absent: &[ObjectRef],
         trace: &mut GitTrace,
     ) -> Result<(), FixError> {
-        let is_of_sync = (cause.object == *app
-            || cause
-                .evidence
-                .iter()
-                .all(|evidence| evidence.object == *app))
-            && !NOT_OF_MANIFESTS.contains(&&*cause.id);
-        let cannot_build = is_of_sync
-            && inventory
-                .apps
-                .get(&app.key)
-                .is_some_and(|live| live.cannot_build());
-        if cannot_build {
+        let cannot_build = cannot_build(inventory, cause, app);
+        let is_of_manifests = is_about(cause, app) && !NOT_OF_MANIFESTS.contains(&&*cause.id);
+        if is_of_manifests || cannot_build {
+            trace.defects = self.sync_defects(inventory, app, None).await?;
+        }
+        // The error of a build may quote any words, also those of an unreachable repository.
+        if !is_of_manifests {
+            trace.defects.retain(|defect| defect.field.is_none());
+            trace
+                .defects
+                .iter_mut()
+                .for_each(|defect| defect.replaces_cause = true);
+        }
+        if cannot_build && (is_of_manifests || !trace.defects.is_empty()) {
             let commits = self
                 .in_history(inventory, app, |history| history.since_last_sync())
                 .await?;
             trace.last_sync = commits.map(|commits| (app.clone(), commits));
-        }
-        if is_of_sync {
-            trace.defects = self.sync_defects(inventory, app, None).await?;
         }
         // A patch may fail for lack of the object that its error names.
         let error = trace
@@ -235,7 +303,7 @@ impl Fixer {
     async fn read_commits(
         &self,
         inventory: &Inventory,
-        failure: &Failure,
+        (cause, failure): (&Cause, &Failure),
         app: &ObjectRef,
         trace: &mut GitTrace,
     ) -> Result<(), FixError> {
@@ -247,17 +315,31 @@ impl Fixer {
                     child.and_then(|child| child.history.iter().filter_map(|sync| sync.at).max());
                 Wanted::Source(defect.app.clone(), synced)
             }
+            None if cannot_build(inventory, cause, app) => Wanted::BUILD,
             None => Wanted::Failure(failure.clone().into(), inventory.clone().into()),
         };
-        let own = app.clone();
+        let (own, failure) = (app.clone(), failure.clone());
+        let mut blamed = Vec::from_iter(
+            trace
+                .defects
+                .iter()
+                .filter_map(|defect| defect.field.clone()),
+        );
         let found = self.in_history(inventory, app, move |history| {
-            let (commits, gap) = history.commits()?;
-            Ok(match commits[..] {
-                [] => (Ok(None), gap),
-                _ => (search(history, &own, &commits, &wanted)?, gap),
-            })
+            let (mut commits, gap) = history.commits()?;
+            let later = LaterCommits::split_off(history, &mut commits, (&own, &failure, &wanted))?;
+            let found = search(history, &own, &commits, &later.base, &wanted)?;
+            let links = found
+                .iter()
+                .flatten()
+                .flat_map(|commit| &commit.link.fields);
+            blamed.extend(links.cloned());
+            let fix = later.fix(history, &own, &failure, &blamed)?;
+            Ok((found, gap, fix, generated_key(history, &own, &failure)))
         });
-        let (found, gap) = found.await?;
+        let (found, gap, fix, generated) = found.await?;
+        trace.fix = trace.fix.take().or(fix);
+        trace.generated = trace.generated.take().or(generated);
         trace.gap = trace.gap.take().or(gap);
         let strength =
             |commit: &Option<BlamedCommit>| commit.as_ref().map(|commit| commit.link.strength);

@@ -4,6 +4,7 @@ use crate::{
     domain::ObjectRef,
     fix::edits::{NoFix, guard::Unfit},
     gitops::{GitError, SourceError},
+    insight::repair::RepairProgress,
     snapshot::manifests::whole::ReadFailure,
     sources::dump::DumpError,
 };
@@ -13,6 +14,9 @@ use crate::{
 pub(crate) enum FixError {
     #[error("no cause was found, so there is nothing to change")]
     NoCause,
+    /// Git has a fix, which has yet to work.
+    #[error("{}{}", .0.sentence(), .0.hold_up.step.iter().map(|step| format!(". {}", step.describe())).collect::<String>())]
+    Committed(Box<RepairProgress>),
     #[error(transparent)]
     NoFix(#[from] NoFix),
     #[error(transparent)]

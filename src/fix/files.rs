@@ -83,21 +83,24 @@ impl Fixer {
                                     .unwrap_or_default()
                             },
                         );
-                    Some((history.restore(revert)?, versions))
+                    let (patch, mixed) = history.restore(revert)?;
+                    Some((patch, versions, mixed))
                 }
-                PatchMethod::Repair(repair) => Some((history.repair(repair)?, Default::default())),
+                PatchMethod::Repair(repair) => {
+                    Some((history.repair(repair)?, Default::default(), Vec::new()))
+                }
                 PatchMethod::Trace | PatchMethod::Written => None,
             })
         });
-        let (patch, versions) = made
+        let (patch, versions, mixed) = made
             .await?
             .ok_or_else(|| FixError::NoHistory(app.clone()))?;
-        let mut fix = PreparedFix {
-            patch,
-            proposal,
-            app: Some(app.clone()),
-            is_edited: false,
-        };
+        let mut fix = PreparedFix::new(proposal, patch, Some(app.clone()));
+        // The user who undoes a rollout has asked for the pod template alone.
+        if fix.proposal.ends.is_some() {
+            let risk = |object| format!("mixes two versions of {}", label(object));
+            fix.proposal = fix.proposal.risking(mixed.iter().map(risk).collect());
+        }
         let (failures, syncs) = checks::check_files(&self.checker(inventory), &mut fix).await?;
         self.add_losses(inventory, &mut fix, &syncs, versions).await;
         let new_fault = |reason| FixError::NewFault {
@@ -171,6 +174,7 @@ impl Fixer {
             && syncs.objects().all(|change| change.fate() != Fate::Unknown)
             && syncs.objects().next().is_some();
         let outcome = match (&fix.proposal.drops[..], is_known) {
+            ([], _) if !fix.proposal.is_harmless() => return,
             ([], true) => Admission::Passed(
                 "no object is pruned, and no host, port, volume or setting goes".into(),
             ),
@@ -236,10 +240,8 @@ impl Fixer {
             .check_edited(
                 inventory,
                 PreparedFix {
-                    proposal,
-                    patch,
-                    app,
                     is_edited: true,
+                    ..PreparedFix::new(proposal, patch, app)
                 },
             )
             .await)
@@ -277,7 +279,7 @@ fn must_repair(proposal: &Proposal, live: &ObjectRef) -> bool {
             RevertScope::Fields(fields) => fields
                 .iter()
                 .any(|(object, _)| is_rendered_as(live, object)),
-            RevertScope::Commit => true,
+            RevertScope::Build | RevertScope::Commit => true,
             // It is the last way back.
             RevertScope::Files => false,
         },

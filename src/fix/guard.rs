@@ -72,6 +72,7 @@ impl Fixer {
             patch,
             app: Some(reference),
             is_edited: false,
+            message: None,
         };
         let (failures, syncs) = checks::check_files(&self.checker(inventory), &mut fix).await?;
         if let Some(reason) = failures.into_iter().next() {

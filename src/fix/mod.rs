@@ -11,6 +11,7 @@ mod error;
 mod files;
 mod guard;
 mod guests;
+mod later;
 mod manifests;
 mod offer;
 mod peak;
@@ -37,9 +38,9 @@ use crate::{
     },
     gitops::{self, BuildCache, CacheMode, Checkouts, Location, SourceError, Target},
     insight::{
-        commits::GitTrace,
         diagnosis::{Conclusion, Runbooks},
         policy::Finding,
+        repair::RepairProgress,
     },
     inventory::Inventory,
     snapshot::manifests::checkouts_of,
@@ -129,8 +130,18 @@ impl Fixer {
         let FixSubject::Cause(diagnosis, index) = subject else {
             return edits.await;
         };
-        let trace = self.trace_of(inventory, diagnosis, *index).await;
+        let trace = match (&diagnosis.trace, index) {
+            (Some(trace), 0) => trace.clone(),
+            _ => self.trace(inventory, diagnosis, *index).boxed().await,
+        };
         let cause = diagnosis.causes.get(*index).ok_or(FixError::NoCause)?;
+        let repair = trace
+            .fix
+            .clone()
+            .map(|fix| RepairProgress::of(fix, inventory, now));
+        if let Some(repair) = repair.filter(RepairProgress::is_under_way) {
+            return Err(FixError::Committed(repair.into()));
+        }
         let forward = match edits::from_files(&trace, cause) {
             Some(repair) => Ok(repair),
             None => edits.await,
@@ -148,23 +159,6 @@ impl Fixer {
             second.ends.clone_from(&proposal.ends);
         }
         Ok(proposal)
-    }
-
-    /// Returns what Git shows about a cause. One with a gap is read again, because the user may have pulled since.
-    async fn trace_of(
-        &self,
-        inventory: &Inventory,
-        diagnosis: &Conclusion,
-        index: usize,
-    ) -> Arc<GitTrace> {
-        match diagnosis
-            .trace
-            .clone()
-            .filter(|trace| index == 0 && (trace.gap.is_none() || trace.commit.is_some()))
-        {
-            Some(trace) => trace,
-            None => self.trace(inventory, diagnosis, index).boxed().await,
-        }
     }
 
     /// Proposes the edits that follow from the objects and the evidence.
@@ -313,12 +307,7 @@ impl Fixer {
         let patch = self.in_checkouts(live, move |checkouts, target| {
             gitops::patch(checkouts, target, &edits)
         });
-        let mut fix = PreparedFix {
-            patch: patch.await?,
-            proposal,
-            app,
-            is_edited: false,
-        };
+        let mut fix = PreparedFix::new(proposal, patch.await?, app);
         checks::check_patch(&self.checker(inventory), &manifest, &mut fix)
             .boxed()
             .await?;

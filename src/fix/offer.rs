@@ -1,4 +1,4 @@
-//! Chooses the patch to offer. One that takes something away from what runs is never the default.
+//! Chooses the patch to offer. One that harms what works is never the default.
 
 use futures::FutureExt;
 
@@ -11,10 +11,14 @@ use crate::{
 };
 
 const NO_DEFAULT: &str =
-    "no patch is the default, because each one that was found takes something away";
+    "no patch is the default, because each one that was found may harm what works";
 
-fn is_harmless(fix: &PreparedFix) -> bool {
-    fix.proposal.drops.is_empty()
+/// Orders patches: what takes nothing away comes first.
+fn harm(fix: &PreparedFix) -> (bool, bool) {
+    (
+        !fix.proposal.drops.is_empty(),
+        !fix.proposal.risks.is_empty(),
+    )
 }
 
 impl Fixer {
@@ -44,8 +48,10 @@ impl Fixer {
             None => None,
         };
         let (mut default, other) = match (first, second) {
-            (Ok(first), second) if is_harmless(&first) => (first, second),
-            (first, Some(second)) if is_harmless(&second) && !is_open => (second, first.ok()),
+            (Ok(first), second) if first.proposal.is_harmless() => (first, second),
+            (first, Some(second)) if second.proposal.is_harmless() && !is_open => {
+                (second, first.ok())
+            }
             (Err(err), None) => return Err(err),
             (first, second) => {
                 let options = first.into_iter().chain(second);
@@ -60,7 +66,7 @@ impl Fixer {
         Ok(default)
     }
 
-    /// Returns the first patch that takes nothing away, or else the first that passes its checks.
+    /// Returns the first patch that does no harm, or else the one that does least.
     async fn prepare_with_fallbacks(
         &self,
         inventory: &Inventory,
@@ -71,10 +77,9 @@ impl Fixer {
         let is_chosen = proposal.is_chosen;
         let mut best = self.prepare_one(inventory, proposal).boxed().await;
         for fallback in fallbacks {
-            if best
-                .as_ref()
-                .map_or_else(FixError::needs_user, |fix| is_chosen || is_harmless(fix))
-            {
+            if best.as_ref().map_or_else(FixError::needs_user, |fix| {
+                is_chosen || fix.proposal.is_harmless()
+            }) {
                 break;
             }
             let fallback = Proposal {
@@ -83,7 +88,7 @@ impl Fixer {
                 ..fallback
             };
             if let Ok(fix) = self.prepare_one(inventory, fallback).boxed().await
-                && (best.is_err() || is_harmless(&fix))
+                && !best.as_ref().is_ok_and(|best| harm(best) <= harm(&fix))
             {
                 best = Ok(fix);
             }

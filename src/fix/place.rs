@@ -5,7 +5,7 @@ use crate::{
     domain::edit::{FieldPath, Proposal},
     fix::edits::{NoFix, declared_object},
     gitops::{Location, SourceError},
-    insight::commits::SyncDefect,
+    insight::commits::GitTrace,
     inventory::Inventory,
 };
 
@@ -56,20 +56,11 @@ impl Fixer {
         let objects = match subject {
             FixSubject::Cause(diagnosis, index) => {
                 let cause = diagnosis.causes.get(*index)?;
-                let defect = diagnosis
-                    .trace
-                    .as_ref()
-                    .and_then(|trace| trace.defects.first());
-                if let Some(SyncDefect {
-                    app,
-                    place: Some(place),
-                    ..
-                }) = defect.cloned()
-                {
-                    return self
-                        .in_history(inventory, &app, |history| Ok(history.location(place)))
-                        .await
-                        .ok();
+                if let Some((app, place)) = diagnosis.trace.as_deref().and_then(GitTrace::place) {
+                    let place = place.clone();
+                    let location =
+                        self.in_history(inventory, app, |history| Ok(history.location(place)));
+                    return location.await.ok();
                 }
                 vec![cause.object.clone(), diagnosis.subject.clone()]
             }

@@ -30,16 +30,24 @@ pub(super) enum Wanted {
     Failure(Box<Failure>, Box<Inventory>),
 }
 
-/// Returns the commit to blame, if there is one. The inner error says why none of several is.
+impl Wanted {
+    /// The commit that broke a build, where the newest one builds again.
+    pub(super) const BUILD: Self = Self::Defects(Vec::new());
+}
+
+/// Returns the commit to blame, if there is one. `base` is what Git had at the first symptom. The inner error
+/// says why none of several is to blame.
 pub(super) fn search(
     history: &mut AppHistory,
     app: &ObjectRef,
     commits: &[LoggedCommit],
+    base: &str,
     wanted: &Wanted,
 ) -> Result<Result<Option<BlamedCommit>, String>, SourceError> {
-    let head = history
-        .objects_at(&history.head.clone())?
-        .unwrap_or_default();
+    if commits.is_empty() {
+        return Ok(Ok(None));
+    }
+    let head = history.objects_at(base)?.unwrap_or_default();
     let mut linked = Vec::new();
     let mut old = 0;
     for commit in commits {
@@ -110,7 +118,9 @@ pub(super) fn search(
         range,
         link: link.clone(),
         versions,
-        head,
+        head: history
+            .objects_at(&history.head.clone())?
+            .unwrap_or_default(),
     };
     blamed.forget_unchanged();
     Ok(Ok(Some(blamed)))

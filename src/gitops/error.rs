@@ -77,7 +77,7 @@ pub(crate) enum SourceError {
     },
     #[error("{}:{}: {}", .0.file, .0.line, .0.message)]
     Defect(super::source::defects::Defect),
-    #[error("the checkout lacks the commit {0} that Argo CD is at: run git pull")]
+    #[error("the checkout lacks the commit {0} that Argo CD is at: pull first")]
     CommitMissing(String),
     #[error("commit {commit} cannot be taken back: {reason}")]
     NotRevertible { commit: String, reason: String },

@@ -45,6 +45,7 @@ pub(crate) mod health;
 pub(crate) mod incidents;
 pub(crate) mod installation;
 pub(crate) mod policy;
+pub(crate) mod repair;
 pub(crate) mod revisions;
 pub(crate) mod symptoms;
 pub(crate) mod timeline;
@@ -56,6 +57,14 @@ pub(crate) mod volumes;
 pub use graph::secrets::is_sealing_controller;
 pub use health::level::Level;
 pub use volumes::storage_path::{StageStatus, storage_path};
+
+/// Writes stages in one line, as in `commit ● ─ push ◌`.
+pub(crate) fn stage_line(stages: impl IntoIterator<Item = (&'static str, StageStatus)>) -> String {
+    let stages = stages
+        .into_iter()
+        .map(|(name, status)| format!("{name} {}", status.symbol()));
+    Vec::from_iter(stages).join(" ─ ")
+}
 
 /// Returns the named stages of the volume or the Secret that a diagnosis finds stuck, or nothing.
 pub(crate) fn stuck_path(

@@ -85,6 +85,8 @@ pub struct Inventory {
     pub(super) keeping: Arc<super::Keeping>,
     /// Whether a typed `argocd` command goes to another Argo CD than the one that is read.
     pub(crate) is_argocd_cli_elsewhere: bool,
+    /// The clones that the console has found for the Applications.
+    pub(crate) checkouts: Arc<Vec<crate::domain::CheckoutState>>,
     pub(super) installations: Arc<installation::Installations>,
     pub(super) lost_volumes: Arc<Vec<super::LostVolume>>,
     pub(super) volume_past: Arc<super::VolumePast>,

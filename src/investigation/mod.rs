@@ -6,7 +6,7 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use crate::{
     context::Ctx,
-    domain::{LogKey, LogSize, ObjectRef},
+    domain::{Kind, LogKey, LogSize, ObjectRef},
     fix::{Fixer, applications_of},
     insight::{
         diagnosis::{
@@ -15,6 +15,7 @@ use crate::{
         },
         incidents::{Cache, Scan},
     },
+    inventory::Inventory,
     snapshot::{Snapshot, fetcher::Batch},
 };
 
@@ -157,7 +158,14 @@ pub(crate) async fn diagnose_with(
     let mut diagnosis = diagnose(snapshot)?;
     let rounds = if snapshot.is_live() { ROUNDS } else { 0 };
     for _ in 0..rounds {
-        let reads = Reads::plan(&input(ctx, snapshot, runbooks), [&*diagnosis]);
+        let input = input(ctx, snapshot, runbooks);
+        // Only the log of a pod may show that its volume is full.
+        let user = failing_user(&snapshot.inventory, object);
+        let user = user.and_then(|pod| conclusion_of(&input, &pod, &memo));
+        let reads = Reads::plan(
+            &input,
+            [&diagnosis].into_iter().chain(&user).map(|found| &**found),
+        );
         if !snapshot.fetch(batch(reads.sized_logs(), &reads)).await {
             break;
         }
@@ -174,9 +182,22 @@ pub(crate) async fn diagnose_with(
                 Box::pin(fixer.trace(&snapshot.inventory, &diagnosis, 0)),
             )
             .await;
-        diagnosis.add_trace(trace, runbooks, snapshot.now);
+        diagnosis.add_trace(trace, &snapshot.inventory, runbooks, snapshot.now);
     }
     Some(diagnosis)
+}
+
+/// Returns a pod that uses a PVC and is not ready.
+fn failing_user(inventory: &Inventory, object: &ObjectRef) -> Option<ObjectRef> {
+    if object.kind != Kind::Claim.as_str() {
+        return None;
+    }
+    let mut users = inventory.pods_of_claim(&object.key);
+    Some(
+        users
+            .find(|pod| !pod.is_ready() && pod.phase != "Succeeded")?
+            .reference(),
+    )
 }
 
 /// Scans the cluster for incidents, and reads what that needs. The loss of nodes is not simulated.
@@ -251,7 +272,13 @@ pub(crate) async fn scan(
             .collect();
         for found in worst {
             let trace = Box::pin(fixer.trace(&snapshot.inventory, &found, 0)).await;
-            scan.add_trace(&found.subject, &trace, runbooks, snapshot.now);
+            scan.add_trace(
+                &found.subject,
+                &trace,
+                &snapshot.inventory,
+                runbooks,
+                snapshot.now,
+            );
         }
     }
     crate::stores::incident_log::of(ctx, &snapshot.inventory).mark_snoozed(

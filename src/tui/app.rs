@@ -9,6 +9,7 @@ use super::{
     assistant::state::Question,
     capacity::state::{CapacityRefresh, CapacityScreen},
     channel::Job,
+    checkout::update::CheckoutWatch,
     chrome::{
         state::{Help, Input, Picker},
         tray::Tray,
@@ -37,7 +38,7 @@ use super::{
     type_ahead::TypeAhead,
 };
 use crate::{
-    domain::{CompactSort, ObjectRef, Profile, Text, Time},
+    domain::{CompactSort, ObjectRef, Profile, Time},
     gate::{Glass, ReadOnly, Rules, reveal::Revealed},
     insight::{
         alerts::Alerts,
@@ -129,8 +130,7 @@ pub struct App {
     pub(super) glass_minutes: u16,
     pub(super) scans: ScanState,
     pub(super) incidents: Tracker,
-    /// The subjects of the synced commits that were looked up; empty if no checkout has the commit.
-    pub(super) commit_subjects: BTreeMap<Text, String>,
+    pub(super) checkout_watch: CheckoutWatch,
     /// Whether the terminal is told of the incidents.
     pub(crate) announces: bool,
     pub(crate) has_assistant: bool,
@@ -242,7 +242,7 @@ impl App {
             glass_minutes: 15,
             scans: ScanState::default(),
             incidents: Tracker::default(),
-            commit_subjects: BTreeMap::new(),
+            checkout_watch: CheckoutWatch::default(),
             announces: false,
             has_assistant: false,
             fixes: BTreeMap::new(),

@@ -35,6 +35,7 @@ use crate::{
     },
     inventory::{Inventory, Keeping, MonitoringUpdate, Supplement, Update},
     journal::{Record, Registry},
+    tui::checkout::protocol::{CheckoutJob, CheckoutReply},
 };
 
 /// Work that the UI asks the console to do.
@@ -143,8 +144,7 @@ pub enum Job {
     Totals(Box<TotalsJob>),
     /// Merge the incidents with those stored for this API server.
     StoreIncidents(Text, Box<IncidentLog>),
-    /// Look up the subjects of these commits.
-    CommitSubjects(Vec<Text>),
+    Checkout(CheckoutJob),
     /// A request about the question with this ID.
     Assistant(u64, AssistantRequest),
     Fix(FixRequest),
@@ -214,12 +214,12 @@ impl Job {
             | Self::SwitchContext(_)
             | Self::AcknowledgeSwitch
             | Self::StoreIncidents(..)
-            | Self::CommitSubjects(_)
             | Self::KeepVolumes
             | Self::RememberGuard(_)
             | Self::Totals(_) => return None,
             Self::Assistant(id, _) => Event::Assistant(id, AssistantReply::Failed(reason.into())),
             Self::Fix(request) => Event::Fix(request.refuse(reason)),
+            Self::Checkout(job) => Event::Checkout(job.refuse(reason)),
             Self::GitWays(id, ..) => Event::GitWays(id, Vec::new()),
             Self::PlanPush(id, ..) => Event::PushPlanned(id, None),
             Self::Evidence(..) => Event::Evidence(Err(reason.into())),
@@ -330,7 +330,7 @@ pub enum Event {
     Totals(Box<Totals>),
     /// An API server, its stored incidents, and why they could not be written.
     StoredIncidents(Text, Box<IncidentLog>, Option<String>),
-    CommitSubjects(Vec<(Text, String)>),
+    Checkout(CheckoutReply),
     /// An update from Prometheus or Alertmanager.
     Monitoring(MonitoringUpdate),
     /// The choice to keep the volumes of the cluster, at first and whenever it changes.
@@ -369,7 +369,7 @@ impl Event {
                 | Self::LogEnd(..)
                 | Self::Progress(..)
                 | Self::StoredIncidents(..)
-                | Self::CommitSubjects(_)
+                | Self::Checkout(CheckoutReply::States(_))
                 | Self::Totals(_)
                 | Self::Monitoring(_)
                 | Self::Scanned(..)
@@ -381,6 +381,7 @@ impl Event {
     /// end of what the user started, and never for what was read from the previous context.
     pub(crate) const fn outlives_context(&self) -> bool {
         match self {
+            Self::Checkout(reply) => matches!(reply, CheckoutReply::Executed(_)),
             Self::Fix(reply) => matches!(reply.result, Ok(FixResult::Executed(_))),
 
             Self::Interactive(reply) => matches!(reply, InteractiveReply::NotRun(_)),
@@ -426,7 +427,6 @@ impl Event {
             | Self::LogRefused(..)
             | Self::Reveal(..)
             | Self::StoredIncidents(..)
-            | Self::CommitSubjects(_)
             | Self::Totals(_)
             | Self::Monitoring(_)
             | Self::Keeping(_)

@@ -5,6 +5,7 @@ mod app;
 mod assistant;
 mod capacity;
 mod channel;
+mod checkout;
 mod chrome;
 mod detail;
 mod diagnosis;
@@ -47,6 +48,7 @@ pub(crate) use assistant::protocol::{
 };
 pub(crate) use capacity::report::CapacityReport;
 pub use channel::{ContextSwitch, Event, Job};
+pub(crate) use checkout::protocol::{CheckoutJob, CheckoutReply};
 pub(crate) use edit::protocol::{EditReply, EditRequest};
 pub(crate) use fix::protocol::{
     CheckoutQuestion, FixJob, FixReply, FixRequest, FixResult, Problem,

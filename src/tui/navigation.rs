@@ -291,7 +291,7 @@ pub(super) fn key_scope(app: &App) -> KeyScope {
 
 fn running_changes(app: &App) -> usize {
     let writes = app.fixes.values().filter(|fix| fix.is_writing()).count();
-    app.tray.running_count() + writes
+    app.tray.running_count() + writes + usize::from(app.checkout_watch.is_busy())
 }
 
 /// Suspends the console, unless that would leave a change half done.

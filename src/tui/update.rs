@@ -39,6 +39,7 @@ use super::{
 use crate::{
     domain::{AppDetails, ObjectRef},
     inventory::Inventory,
+    tui::checkout,
 };
 
 /// Applies an event to the state. The resulting jobs are in the outbox.
@@ -92,6 +93,7 @@ pub(super) fn on_event(app: &mut App, event: Event) {
             reveal::update::hide_if_glass_closed(app);
             what_if::refresh(app);
             tracker::on_tick(app);
+            checkout::update::read_if_due(app);
             scan_if_due(app);
             fix::update::observe(app);
             assistant::update::observe(app);
@@ -162,7 +164,7 @@ pub(super) fn on_event(app: &mut App, event: Event) {
         Event::StoredIncidents(server, log, failure) => {
             tracker::on_stored(app, &server, *log, failure)
         }
-        Event::CommitSubjects(subjects) => app.commit_subjects.extend(subjects),
+        Event::Checkout(reply) => checkout::update::on_reply(app, reply),
         Event::Totals(totals) => app.set_totals(*totals),
         Event::Monitoring(update) => {
             app.inventory.apply_monitoring(update);
@@ -249,6 +251,7 @@ fn switch_context(app: &mut App, next: ContextSwitch) {
     app.incidents = Default::default();
     app.actions.clear();
     app.fixes.clear();
+    app.checkout_watch = Default::default();
     app.questions.clear();
     app.modal = None;
     app.close_overlays();
@@ -273,6 +276,7 @@ fn on_key(app: &mut App, key: KeyEvent) {
         return;
     }
     tracker::on_key(app);
+    app.checkout_watch.on_key();
     let bound = app.keys.act(key, key_scope(app));
     // a dialog or an input line may need any other key that the user has chosen for this
     let is_ctrl_z = (key.code, key.modifiers) == (KeyCode::Char('z'), KeyModifiers::CONTROL);
@@ -336,7 +340,10 @@ fn perform(app: &mut App, act: Act) {
         Act::Open if interactive::playbook::is_offered(app) => {
             interactive::playbook::run_checked(app)
         }
+        Act::Open if fix::keys::next_step(app).is_some() => fix::keys::take_next_step(app),
         Act::Open => navigation::open(app),
+        Act::Pull => checkout::update::pull(app),
+        Act::Push => checkout::update::push(app, None),
         Act::Describe => navigation::describe(app),
         Act::Pods => navigation::open_pods(app),
         Act::Diagnose => diagnose(app),
@@ -344,6 +351,7 @@ fn perform(app: &mut App, act: Act) {
         Act::FixValue
         | Act::FixEdit
         | Act::FixFetch
+        | Act::FixMessage
         | Act::FixCommit
         | Act::FixPush
         | Act::FixRefresh

@@ -5,7 +5,7 @@ use serde_json::Value;
 use super::{Changed, CheckKind, ObjectResult, Syncs, validation};
 use crate::{
     domain::{
-        BeforeAfter, Lookup, Meta, ObjectRef, Quantity, counted,
+        BeforeAfter, Lookup, Meta, Object, ObjectRef, Quantity, counted,
         declared::manifest::{hook, is_custom, kind, namespace, object_of},
         edit::{FieldPath, Repair},
         join_truncated,
@@ -71,7 +71,7 @@ pub(crate) fn malformed(change: Changed<'_>) -> Option<ObjectResult> {
 }
 
 /// Applies those of the API server's rules that are known here.
-pub(crate) fn without_server(change: Changed<'_>) -> Option<ObjectResult> {
+pub(crate) fn without_server(change: Changed<'_>, inventory: &Inventory) -> Option<ObjectResult> {
     let pods =
         BeforeAfter::new(change.before, change.after).map(|manifest| match pod_of(manifest) {
             Some(pod) if !is_custom(manifest) => pod,
@@ -97,9 +97,9 @@ pub(crate) fn without_server(change: Changed<'_>) -> Option<ObjectResult> {
     if change.is_recreated() || change.sync.is_live || !hook(change.after).is_empty() {
         return None;
     }
-    let field = changed_immutable(change)?;
+    changed_immutable(change)?;
     // The object may be gone by now, and the commit may follow a change that was made by hand.
-    Some(immutable(change, Some(field)).certain_if(
+    Some(immutable(change, inventory).certain_if(
         matches!(kind(change.after), "Job" | "Deployment" | "DaemonSet")
             && change.before["spec"]["ttlSecondsAfterFinished"].is_null(),
     ))
@@ -160,7 +160,9 @@ fn gains_retain(change: Changed<'_>) -> bool {
     change.after["reclaimPolicy"] == RETAIN && change.before["reclaimPolicy"] != RETAIN
 }
 
-pub(crate) fn immutable(change: Changed<'_>, field: Option<FieldPath>) -> ObjectResult {
+pub(crate) fn immutable(change: Changed<'_>, inventory: &Inventory) -> ObjectResult {
+    let field = changed_immutable(change);
+    let is_unbound = matches!(inventory.object(&change.object()), Some(Object::Claim(pvc)) if pvc.volume.is_empty());
     let recreate = format!(
         "Push it with `redbutton fix {} --push`, which creates the class again",
         shell_word(&format!("sc/{}", name(change.after)))
@@ -168,6 +170,9 @@ pub(crate) fn immutable(change: Changed<'_>, field: Option<FieldPath>) -> Object
     let advice = match kind(change.after) {
         "StorageClass" if gains_retain(change) => &recreate,
         "Job" => "Make the Job a hook, or give it the sync options Force=true,Replace=true",
+        "PersistentVolumeClaim" if is_unbound => {
+            "It was never bound, so it holds no data: delete it after the push"
+        }
         "PersistentVolumeClaim" | "PersistentVolume" => {
             "Keep the old value, or copy the data to a new volume"
         }
@@ -184,7 +189,9 @@ pub(crate) fn immutable(change: Changed<'_>, field: Option<FieldPath>) -> Object
         Repair::sync_options(change.after, "Force=true,Replace=true")
             .noting("The Job is deleted and runs again, at this sync and at every later one.")
     });
-    let result = result.causing(causes::IMMUTABLE_FIELD, repair);
+    let result = result
+        .causing(causes::IMMUTABLE_FIELD, repair)
+        .certain_if(!is_unbound);
     match field {
         Some(field) => result.at(field),
         None => result,

@@ -5,8 +5,8 @@ use crate::{
     domain::{
         ObjectRef,
         declared::manifest::{
-            destination_cluster, destination_namespace, group, kind, namespace, object_of,
-            sync_option,
+            destination_cluster, destination_namespace, group, is_regenerated_as, kind, namespace,
+            object_of, sync_option,
         },
         edit::FieldPath,
         fate::{AppSync, Fate, LeftBecause},
@@ -29,6 +29,13 @@ pub(crate) struct Changed<'a> {
 }
 
 impl<'a> Changed<'a> {
+    /// Whether it leaves Git only because its generator gives it another name.
+    pub(crate) fn is_regenerated(self) -> bool {
+        let object = self.object();
+        let mut remaining = self.sync.after.keys();
+        self.after.is_null() && remaining.any(|other| is_regenerated_as(&object, other))
+    }
+
     pub(crate) fn manifest(self) -> &'a Value {
         if self.after.is_null() {
             self.before

@@ -34,8 +34,8 @@ pub(super) async fn make(
     fix: &PreparedFix,
 ) -> Result<GitOutcome, NotMade> {
     let snapshot = match change {
-        GitChange::Push => gather(ctx).await.ok(),
-        GitChange::Write | GitChange::Commit => None,
+        GitChange::Push | GitChange::CommitAndPush => gather(ctx).await.ok(),
+        GitChange::Write | GitChange::Commit | GitChange::Pull => None,
     };
     let cluster = match &snapshot {
         Some(read) => fixer.checker(&read.inventory).into_cluster(read.now),

@@ -163,7 +163,7 @@ impl Report {
             .iter()
             .map(|(rule, title)| json!({"rule": rule, "title": title}));
         let options = (1_usize..).zip(&self.options).map(|(number, option)| {
-            json!({"choice": number, "summary": option.summary, "reason": option.reason, "drops": option.drops})
+            json!({"choice": number, "summary": option.summary, "reason": option.reason, "drops": option.drops, "risks": option.risks})
         });
         let result = self.result.as_ref();
         let report = json!({
@@ -215,6 +215,7 @@ fn fix_json(
         "reason": proposal.reason,
         "value": proposal.value(),
         "drops": proposal.drops,
+        "risks": proposal.risks,
         "alternative": proposal.alternative.as_ref().map(|second| &second.summary),
         "edits": proposal.edits.iter().map(edit_json).collect::<Vec<_>>(),
         "location": serde_json::to_value(&patch.location).ok(),

@@ -2,8 +2,8 @@
 
 use crate::{
     insight::{
-        diagnosis::{CheckResult, Diagnosis, confidence},
-        stuck_path,
+        diagnosis::{CheckResult, Conclusion, Diagnosis, confidence},
+        stage_line,
     },
     inventory::Inventory,
 };
@@ -27,7 +27,11 @@ pub(crate) fn prefix(diagnosis: &Diagnosis, index: usize) -> String {
 }
 
 /// Formats a diagnosis as plain text.
-pub(crate) fn text(diagnosis: &Diagnosis, inventory: &Inventory, fix_hint: Option<&str>) -> String {
+pub(crate) fn text(
+    diagnosis: &Conclusion,
+    inventory: &Inventory,
+    fix_hint: Option<&str>,
+) -> String {
     let clean = crate::text::clean;
     let mut out = format!(
         "{}  {}\n",
@@ -37,12 +41,9 @@ pub(crate) fn text(diagnosis: &Diagnosis, inventory: &Inventory, fix_hint: Optio
     if let Some(verdict) = diagnosis.verdict(inventory) {
         out.push_str(&format!("{verdict}\n"));
     }
-    let stages = stuck_path(inventory, diagnosis).into_iter();
-    let stages: Vec<String> = stages
-        .map(|(name, status)| format!("{name} {}", status.symbol()))
-        .collect();
+    let stages = diagnosis.stages(inventory);
     if !stages.is_empty() {
-        out.push_str(&format!("{}\n", stages.join(" ─ ")));
+        out.push_str(&format!("{}\n", stage_line(stages)));
     }
     for (index, cause) in diagnosis.causes.iter().enumerate() {
         out.push_str(&format!(

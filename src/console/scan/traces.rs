@@ -10,14 +10,18 @@ use tokio::task::JoinSet;
 
 use super::ScanRequest;
 use crate::{
-    domain::{ObjectRef, Text},
+    domain::{ObjectRef, Text, Time},
     fix::{Fixer, applications_of},
-    insight::{commits::GitTrace, diagnosis::Conclusion, incidents::Scan},
+    insight::{
+        commits::{GitTrace, onset},
+        diagnosis::Conclusion,
+        incidents::Scan,
+    },
     inventory::Inventory,
     investigation::QUICK_INCIDENTS,
 };
 
-/// The time after which a history with a gap is read again, for a diagnosis on screen. The user may have pulled.
+/// The time after which a history with a gap is read again, for a diagnosis on screen. The user may have deepened it.
 const GAP_TTL: Duration = Duration::from_secs(60);
 
 /// All that a trace depends on.
@@ -27,10 +31,13 @@ struct TraceKey {
     object: ObjectRef,
     has_log: bool,
     revisions: Vec<Text>,
+    /// The commits of the checkouts and of their upstream branches.
+    tips: Vec<[String; 2]>,
+    onset: Option<Time>,
 }
 
 impl TraceKey {
-    fn of(inventory: &Inventory, found: &Conclusion) -> Option<Self> {
+    fn of(inventory: &Inventory, found: &Conclusion, now: Time) -> Option<Self> {
         if !found.fault || found.is_brief {
             return None;
         }
@@ -39,10 +46,9 @@ impl TraceKey {
         let apps = apps.iter().filter_map(|app| inventory.apps.get(&app.key));
         // An Application that cannot be rendered has no revision, only its error.
         let revisions: Vec<Text> = apps
-            .map(|app| {
-                app.error()
-                    .map_or(&app.revision, |error| &error.message)
-                    .clone()
+            .flat_map(|app| {
+                let compared = app.error().map_or(&app.revision, |error| &error.message);
+                [compared.clone(), app.deployed().into()]
             })
             .collect();
         (!revisions.is_empty()).then(|| Self {
@@ -50,6 +56,12 @@ impl TraceKey {
             object: inventory.workload_of(&cause.object),
             has_log: cause.evidence.iter().any(|evidence| evidence.log.is_some()),
             revisions,
+            tips: inventory
+                .checkouts
+                .iter()
+                .map(|checkout| [checkout.head.clone(), checkout.upstream.clone()])
+                .collect(),
+            onset: onset(inventory, found, cause, now),
         })
     }
 }
@@ -62,6 +74,17 @@ pub(super) struct Traces {
 }
 
 impl Traces {
+    /// Returns the last trace of a cause, if that has a fix. It stands in while Git is read again, so that the
+    /// advice does not come back between two stages of a repair.
+    fn last_with_fix(&self, key: &TraceKey) -> Option<&Arc<GitTrace>> {
+        let earlier = self
+            .known
+            .iter()
+            .filter(|(own, _)| (&own.runbook, &own.object) == (&key.runbook, &key.object));
+        let (_, trace) = earlier.map(|(_, read)| read).max_by_key(|(at, _)| *at)?;
+        trace.fix.is_some().then_some(trace)
+    }
+
     /// Adds the known traces to a scan, and starts to read the others.
     pub(super) fn add_to(
         &mut self,
@@ -83,7 +106,7 @@ impl Traces {
             .filter_map(|subject| {
                 let found = scan.diagnoses.get(subject)?;
                 Some((
-                    TraceKey::of(&request.inventory, found)?,
+                    TraceKey::of(&request.inventory, found, request.now)?,
                     subject.clone(),
                     found.clone(),
                 ))
@@ -96,7 +119,13 @@ impl Traces {
         for (key, subject, found) in wanted {
             if let Some((at, trace)) = self.known.get(&key) {
                 if **trace != GitTrace::default() {
-                    scan.add_trace(&subject, trace, &request.runbooks, request.now);
+                    scan.add_trace(
+                        &subject,
+                        trace,
+                        &request.inventory,
+                        &request.runbooks,
+                        request.now,
+                    );
                 }
                 if trace.commit.is_some()
                     || trace.gap.is_none()
@@ -105,6 +134,14 @@ impl Traces {
                 {
                     continue;
                 }
+            } else if let Some(trace) = self.last_with_fix(&key) {
+                scan.add_trace(
+                    &subject,
+                    trace,
+                    &request.inventory,
+                    &request.runbooks,
+                    request.now,
+                );
             }
             missing.insert(key, found);
         }

@@ -133,6 +133,16 @@ pub(crate) fn without_hash(name: &str) -> Option<&str> {
     (hash.len() == 10 && hash.chars().all(|c| HASH_ALPHABET.contains(c))).then_some(plain)
 }
 
+/// Whether two ConfigMaps or Secrets come from one generator, with different data.
+pub(crate) fn is_regenerated_as(old: &ObjectRef, new: &ObjectRef) -> bool {
+    let generator = without_hash(&old.key.name);
+    matches!(&*old.kind, "ConfigMap" | "Secret")
+        && (&old.kind, &old.key.namespace) == (&new.kind, &new.key.namespace)
+        && old != new
+        && generator.is_some()
+        && generator == without_hash(&new.key.name)
+}
+
 /// The objects that an Application deploys from one version of its repository. Generated names have no hash.
 pub(crate) type Rendered = std::collections::BTreeMap<ObjectRef, Value>;
 

@@ -5,9 +5,10 @@ use serde_json::Value;
 use super::{EditError, FieldEdit, FieldPath};
 use crate::domain::{BeforeAfter, ObjectRef, Text, distinct, join_truncated};
 
-/// What begins the part of a summary that names the losses.
+/// What begins the parts of a summary that name the losses and the other harm.
 const DROPS: &str = " (drops ";
-const MAX_DROPS: usize = 4;
+const ALSO: &str = " (also ";
+const MAX_NAMES: usize = 4;
 
 /// A fix, as edits to the rendered manifest of one object.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -35,7 +36,11 @@ pub(crate) struct Proposal {
     pub fallbacks: Vec<Self>,
     /// What it takes away, which its summary names too.
     pub drops: Vec<String>,
-    /// Whether the user has asked for exactly this, so that it may take something away.
+    /// What else it does to objects that work, as in `changes the healthy StatefulSet db`. Its summary says that too.
+    pub risks: Vec<String>,
+    /// Whether its value is only a usual one, so that a version which has worked is better.
+    pub is_guess: bool,
+    /// Whether the user has asked for exactly this, so that it may do harm.
     pub is_chosen: bool,
 }
 
@@ -83,7 +88,9 @@ pub(crate) struct PathEdit {
 pub(crate) enum RevertScope {
     /// These fields of rendered objects. An empty path is the whole object.
     Fields(Vec<(ObjectRef, FieldPath)>),
-    /// All that the commit changed, which is for one that broke the build.
+    /// The fewest files of a commit that broke the build.
+    Build,
+    /// All that such a commit changed.
     Commit,
     /// All files of the Application.
     Files,
@@ -134,6 +141,8 @@ impl Proposal {
             explains_recreation: false,
             fallbacks: Vec::new(),
             drops: Vec::new(),
+            risks: Vec::new(),
+            is_guess: false,
             is_chosen: false,
         }
     }
@@ -148,9 +157,29 @@ impl Proposal {
     /// Adds to what it takes away, and says so in its summary.
     pub(crate) fn dropping(mut self, losses: Vec<String>) -> Self {
         self.drops = distinct(self.drops.into_iter().chain(losses)).collect();
-        if !self.drops.is_empty() {
-            let action = self.summary.split(DROPS).next().unwrap_or_default();
-            self.summary = format!("{action}{DROPS}{})", join_truncated(&self.drops, MAX_DROPS));
+        self.with_harm_in_summary()
+    }
+
+    /// Adds to what else it does, and says so in its summary.
+    pub(crate) fn risking(mut self, risks: Vec<String>) -> Self {
+        self.risks = distinct(self.risks.into_iter().chain(risks)).collect();
+        self.with_harm_in_summary()
+    }
+
+    /// Whether it may be offered without a choice.
+    pub(crate) const fn is_harmless(&self) -> bool {
+        self.drops.is_empty() && self.risks.is_empty()
+    }
+
+    fn with_harm_in_summary(mut self) -> Self {
+        let starts = [DROPS, ALSO]
+            .into_iter()
+            .filter_map(|start| self.summary.find(start));
+        self.summary.truncate(starts.min().unwrap_or(usize::MAX));
+        for (start, harm) in [(DROPS, &self.drops), (ALSO, &self.risks)] {
+            if !harm.is_empty() {
+                self.summary += &format!("{start}{})", join_truncated(harm, MAX_NAMES));
+            }
         }
         self
     }

@@ -19,7 +19,10 @@ use crate::{
         edit::{EditError, Proposal},
         fate::AppSync,
     },
-    fix::{FixError, edits::LossCheck},
+    fix::{
+        FixError,
+        edits::{LossCheck, with_harm},
+    },
     gate::git::PreparedFix,
     gitops::comparison::AppScope,
     insight::admission::Admission,
@@ -65,7 +68,13 @@ pub(in crate::fix) async fn check_patch(
     let (diff, unread_apps) = checker.compare(revisions, AppScope::Everything).await?;
     let mut syncs = checker.syncs_of(&diff).await;
     let deleted = LossCheck::of_edits(checker.inventory()).deleted_by(&syncs);
-    fix.proposal = fix.proposal.clone().dropping(deleted);
+    let proposal = fix.proposal.clone().dropping(deleted);
+    fix.proposal = with_harm(
+        checker.inventory(),
+        (&diff, &syncs),
+        fix.app.as_ref(),
+        proposal,
+    );
 
     let mut other_apps = OtherApps::new(checker, &unread_apps);
     for (app, sync) in diff.apps.iter().zip(&mut syncs.all) {

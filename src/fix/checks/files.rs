@@ -7,7 +7,7 @@ use crate::{
         rules::{CheckKind, Syncs},
     },
     domain::edit::PatchMethod,
-    fix::FixError,
+    fix::{FixError, edits::with_harm},
     gate::git::PreparedFix,
     gitops::comparison::AppScope,
     insight::admission::Admission,
@@ -25,7 +25,17 @@ pub(in crate::fix) async fn check_files(
     let (mut diff, _) = checker
         .compare(revisions_of(&fix.patch)?, AppScope::Everything)
         .await?;
+    diff.forget_covered_kustomizations();
     let (report, syncs) = Box::pin(checker.findings(&mut diff)).await;
+    if !fix.is_edited {
+        let own = fix.app.as_ref();
+        fix.proposal = with_harm(
+            checker.inventory(),
+            (&diff, &syncs),
+            own,
+            fix.proposal.clone(),
+        );
+    }
     let mut failures = Vec::new();
     for finding in &report.findings {
         // Such a PVC is Pending until its volume is rebound.

@@ -11,9 +11,10 @@ use crate::{
     },
     domain::{
         Kind, Object, ObjectRef,
-        declared::manifest::{Rendered, annotation, is_rendered_as, object_of, without_hash},
+        declared::manifest::{Rendered, annotation, is_rendered_as, object_of},
         edit::{EditOp, FieldPath},
         fate::{Fate, LeftBecause, Recreation},
+        json::items,
         label,
     },
     insight::revisions::diff,
@@ -88,15 +89,9 @@ impl<'a> LossCheck<'a> {
 
     fn deletes(&self, change: Changed<'_>, syncs: &Syncs) -> bool {
         let object = change.object();
-        // A generated object gets a new name with its data.
-        let is_renamed = without_hash(&object.key.name).is_some_and(|plain| {
-            let mut others = change.sync.after.keys();
-            others.any(|other| {
-                other.kind == object.kind && without_hash(&other.key.name) == Some(plain)
-            })
-        });
-        let is_removed =
-            change.after.is_null() && !is_renamed && syncs.other_application(change).is_none();
+        let is_removed = change.after.is_null()
+            && !change.is_regenerated()
+            && syncs.other_application(change).is_none();
         match change.fate() {
             Fate::Pruned | Fate::Cascaded => is_removed,
             Fate::Recreated(Recreation::Replaced) => object.kind == Kind::Claim.as_str(),
@@ -147,7 +142,10 @@ impl<'a> LossCheck<'a> {
                 Feature::Key => self.has_only_failed(&object, &FieldPath::of(&["data", name])),
                 _ => false,
             };
-            !is_exchanged && !is_still_mounted && !has_never_run
+            let is_second_volume = feature == Feature::Volume
+                && pvc_of(before, name)
+                    .is_some_and(|pvc| remaining.contains(&(Feature::Pvc, pvc.into())));
+            !is_exchanged && !is_still_mounted && !is_second_volume && !has_never_run
         };
         let lost: Vec<_> = running.difference(&remaining).filter(is_lost).collect();
         // The paths go with their host, and a mount goes with its volume.
@@ -212,6 +210,13 @@ impl<'a> LossCheck<'a> {
                     && (field.0.starts_with(&path.0) || path.0.starts_with(&field.0))
             })
     }
+}
+
+/// Returns the PVC that a volume of a workload names.
+fn pvc_of<'a>(workload: &'a Value, volume: &str) -> Option<&'a str> {
+    let volumes = items(&workload["spec"]["template"]["spec"]["volumes"]);
+    let own = volumes.iter().find(|own| own["name"] == volume)?;
+    own["persistentVolumeClaim"]["claimName"].as_str()
 }
 
 /// Returns a manifest that has nothing but one field of another.

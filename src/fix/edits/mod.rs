@@ -10,6 +10,7 @@ mod file_line;
 mod findings;
 mod given;
 pub(crate) mod guard;
+mod harm;
 mod losses;
 mod mounts;
 mod no_fix;
@@ -39,6 +40,7 @@ pub(crate) use causes::{
 };
 pub(crate) use findings::for_finding;
 pub(crate) use given::for_values;
+pub(crate) use harm::with_harm;
 pub(crate) use losses::{LossCheck, TakenBack};
 pub(crate) use no_fix::NoFix;
 pub(crate) use order::{from_files, in_order};

@@ -37,7 +37,9 @@ pub(crate) fn in_order(
         (Err(NoFix::Recovering), _) => return Err(NoFix::Recovering),
         (_, Some(back)) if is_removal => (back?, None),
         (Ok(_), Some(Ok(back))) if leaves_some_broken(trace) => (back, None),
-        (Ok(forward), Some(Ok(back))) if only_adapts(trace, &forward) => (back, Some(forward)),
+        (Ok(forward), Some(Ok(back))) if forward.is_guess || only_adapts(trace, &forward) => {
+            (back, Some(forward))
+        }
         (Ok(forward), back) => (forward, back.and_then(Result::ok)),
         (Err(NoFix::Choices { options, .. }), Some(Ok(back))) => {
             (back, options.into_iter().next().map(Proposal::chosen))

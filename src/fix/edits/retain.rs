@@ -123,6 +123,8 @@ fn copy_of(
         explains_recreation: false,
         fallbacks: Vec::new(),
         drops: Vec::new(),
+        risks: Vec::new(),
+        is_guess: false,
         is_chosen: false,
     })
 }

@@ -4,8 +4,10 @@ use serde_json::Value;
 
 use super::{
     NoFix,
+    harm::MIGRATED,
     no_fix::undecided,
     repair::{repairs, settings},
+    target::set,
 };
 use crate::{
     domain::{
@@ -29,6 +31,8 @@ use crate::{
 };
 
 const TEMPLATE: [&str; 2] = ["spec", "template"];
+const ACCOUNT_STAYS: &str =
+    "the API server restores a removed serviceAccountName from the deprecated field serviceAccount";
 /// Kinds that hold no data and run nothing, so that a new one can be removed again.
 const REMOVABLE: [&str; 7] = [
     "Application",
@@ -46,6 +50,9 @@ pub(super) fn way_back(inventory: &Inventory, trace: &GitTrace) -> Option<Result
     let Some(commit) = &trace.commit else {
         return to_last_sync.map(Ok);
     };
+    if let Some(proposal) = for_added_account(inventory, commit) {
+        return Some(Ok(proposal));
+    }
     let mut all = if commit.link.fields.is_empty() {
         for_build(commit).into_iter().map(Ok).collect()
     } else {
@@ -65,6 +72,29 @@ pub(super) fn way_back(inventory: &Inventory, trace: &GitTrace) -> Option<Result
     };
     proposal.fallbacks = possible.collect();
     Some(Ok(proposal))
+}
+
+/// Takes back a new `serviceAccountName`, which cannot just be removed.
+fn for_added_account(inventory: &Inventory, commit: &BlamedCommit) -> Option<Proposal> {
+    let [(object, path)] = &commit.link.fields[..] else {
+        return None;
+    };
+    let was_absent = path.get(commit.versions.before.get(object)?).is_none();
+    if !was_absent
+        || path.key_names().pop() != Some("serviceAccountName")
+        || !commit.also_broken.is_empty()
+    {
+        return None;
+    }
+    let resources = &inventory.apps.get(&commit.app.key)?.resources;
+    let mut live = resources.iter().map(|resource| resource.reference());
+    let live = live.find(|live| is_rendered_as(live, object))?;
+    let summary = format!("Run {} as ServiceAccount default again", live.key.name);
+    let reason = format!("{}, and {ACCOUNT_STAYS}.", commit.sentence());
+    Some(Proposal {
+        edits: vec![set(path.clone(), "default")],
+        ..Proposal::new(live, summary, reason)
+    })
 }
 
 fn with_method(revert: Revert, proposal: Proposal) -> Proposal {
@@ -97,20 +127,27 @@ fn for_last_sync((app, commits): &(ObjectRef, BeforeAfter<String>)) -> Proposal 
 /// The commit before a broken build is built, but its sync may have failed.
 fn for_build(commit: &BlamedCommit) -> Vec<Proposal> {
     let synced = commit.last_good.iter().map(|good| &good.id);
-    let to = |earlier: &String| {
-        let summary = format!(
-            "Take back {}, which breaks the build",
-            short_revision(&commit.id)
-        );
+    let to = |earlier: &String, scope: RevertScope| {
+        let id = short_revision(&commit.id);
+        let (summary, what) = match scope {
+            RevertScope::Build => (
+                format!("Take back what breaks the build in {id}"),
+                "The fewest files that make it build return",
+            ),
+            _ => (
+                format!("Take back {id}, which breaks the build"),
+                "What it changed returns",
+            ),
+        };
         let reason = format!(
-            "{}. What it changed returns to {}, and later changes to other objects stay.",
+            "{}. {what} to {}, and later changes to other objects stay.",
             commit.sentence(),
             short_revision(earlier)
         );
         let revert = Revert::new(
             commit.app.clone(),
             BeforeAfter::new(earlier.clone(), commit.range.after.clone()),
-            RevertScope::Commit,
+            scope,
         );
         with_method(revert, Proposal::new(commit.app.clone(), summary, reason))
     };
@@ -122,7 +159,9 @@ fn for_build(commit: &BlamedCommit) -> Vec<Proposal> {
     [&commit.range.before]
         .into_iter()
         .chain(synced)
-        .map(to)
+        .flat_map(|earlier| {
+            [RevertScope::Build, RevertScope::Commit].map(|scope| to(earlier, scope))
+        })
         .chain([whole])
         .collect()
 }
@@ -411,7 +450,8 @@ fn with_revert(
             ([.., "requests", "storage"], Some(old), _) if is_pvc && inventory.claims.get(&object.key).is_some_and(|pvc| printed(old).parse().is_ok_and(|size: Quantity| size < pvc.requested)) => {
                 return Err(format!("{name} has grown, and cannot be shrunk"));
             }
-            ([.., "image" | "imageName" | "tag" | "targetRevision"], ..) => "If the newer version has run, it may have migrated data that the older image cannot read.".into(),
+            ([.., "serviceAccountName"], None, Some(_)) => return Err(format!("{ACCOUNT_STAYS}: set it to default")),
+            ([.., "image" | "imageName" | "tag" | "targetRevision"], ..) => MIGRATED.into(),
             _ if object.kind == "ConfigMap" && inventory.object(object).is_some() => "A running pod may read a ConfigMap only when it starts. A crashing one reads it at its next restart.".into(),
             _ => continue,
         };

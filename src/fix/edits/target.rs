@@ -159,6 +159,8 @@ impl Target {
             explains_recreation: is_immutable,
             fallbacks: Vec::new(),
             drops: Vec::new(),
+            risks: Vec::new(),
+            is_guess: false,
             is_chosen: false,
         }
     }

@@ -215,6 +215,8 @@ mod tests {
             explains_recreation: false,
             fallbacks: Vec::new(),
             drops: Vec::new(),
+            risks: Vec::new(),
+            is_guess: false,
             is_chosen: false,
         }
     }

@@ -130,13 +130,14 @@ impl<W> Change<W> {
             || self.needs().glass && !self.is_open(glass, now)
     }
 
-    /// Whether the console runs it without a dialog. If it reaches a server, the open glass stands for that.
+    /// Whether the console runs it without a dialog. For a command that reaches a server, the open glass stands for that.
     pub(crate) fn runs_unasked(&self, glass: &Glass, now: Time) -> bool {
         let summary = self.summary();
         let is_local = summary.is_read_only || summary.route == Route::Checkout;
+        let is_nudge = summary.route == Route::Request && summary.tier <= Tier::Nudge;
         !self.needs().confirmation
             && !self.is_behind(glass, now)
-            && (is_local || self.is_open(glass, now))
+            && (is_local || is_nudge || self.is_open(glass, now))
     }
 
     fn is_open(&self, glass: &Glass, now: Time) -> bool {

@@ -6,7 +6,7 @@ use super::title::title;
 use crate::gate::{
     AffectedObject, DryRun, ImpactLine, OperationPlan, Target, Tier,
     model::{data_effect::DataEffect, stakes::Stakes},
-    operation::Operation,
+    operation::{AppOperation, Operation},
 };
 
 /// A change of any kind, as it is shown and journalled.
@@ -57,7 +57,7 @@ pub(crate) struct Summary {
     pub is_read_only: bool,
     /// Whether it is a command that previews a change, although it may change something itself.
     pub is_check: bool,
-    /// Whether it is a command on the approved list.
+    /// Whether it needs no confirmation, as a command on the approved list does not.
     pub is_approved: bool,
     /// Whether it may delete volumes in a way that was not computed.
     pub is_uncertain: bool,
@@ -191,6 +191,10 @@ impl Summary {
             undo: plan.undo(),
             differences: plan.differences.clone(),
             is_routine: plan.is_routine(),
+            // It only brings forward what Argo CD does by itself within minutes.
+            is_approved: plan.operation == Operation::App(AppOperation::Refresh)
+                && plan.tier <= Tier::Nudge
+                && !matches!(dry_run, DryRun::Refused(_)),
             takes_yes: plan.takes_yes(),
             checks: dry_run.describe_for(plan.operation),
             dry_run,

@@ -1,6 +1,12 @@
 //! A typed command as a change for the gate.
 
-use super::{Assessment, Classification, Verdict, is_asked, judge_line, runs_freely};
+use super::{
+    Assessment, Classification, Verdict,
+    catalog::{self, invocation::Call},
+    is_asked, judge_line,
+    lexer::Word,
+    runs_freely,
+};
 use crate::{
     domain::counted,
     gate::{
@@ -102,10 +108,13 @@ impl TypedCommand {
             None => (Route::Command, classification.tier),
         };
         let parts = || assessment.parts().iter();
-        let predicted = effect
-            .predictions()
-            .iter()
-            .map(|predicted| predicted.result.tier());
+        // the tier of a push has counted them
+        let predictions = if route == Route::Push {
+            &[]
+        } else {
+            effect.predictions()
+        };
+        let predicted = predictions.iter().map(|predicted| predicted.result.tier());
         let of_data = volumes.needs_override().then_some(Tier::Destroy);
         let tier = parts()
             .map(|part| part.tier)
@@ -156,6 +165,7 @@ impl TypedCommand {
             targets: effect.targets.clone(),
             undo: assessment.push().and_then(OperationPlan::undo),
             takes_yes: is_mild && assessment.push().is_some_and(OperationPlan::takes_yes),
+            is_routine: is_mild && !volumes.reaches_data() && copies_out_of_pod(classification),
             differences: effect.differences.clone(),
             impact,
             volumes,
@@ -171,6 +181,22 @@ impl TypedCommand {
             ..Summary::new(Summary::COMMAND, route, tier, "")
         }
     }
+}
+
+/// Whether a line does nothing but copy files from a pod to this machine.
+fn copies_out_of_pod(classification: &Classification) -> bool {
+    let words = shlex::split(&classification.line).unwrap_or_default();
+    let words = Vec::from_iter(words.iter().map(|word| Word::plain(word)));
+    let Some((name, arguments)) = words.split_first() else {
+        return false;
+    };
+    let name = &*name.text;
+    let (true, Some(tool)) = (catalog::is_kubectl(name), catalog::find_tool(name)) else {
+        return false;
+    };
+    let call = Call::parse(tool, name, arguments);
+    !classification.shell
+        && matches!(call.words[..], ["cp", source, destination] if source.contains(':') && !destination.contains(':'))
 }
 
 /// The verb or flag that makes a command destructive; empty for any other.

@@ -39,8 +39,14 @@ pub(crate) enum GitChangeError {
         "the checkout is on branch {current}, but the Application follows {followed}: merge it first"
     )]
     OtherBranch { current: String, followed: String },
-    #[error("{0} has commits that the checkout lacks: run `git pull --rebase` first")]
+    #[error("{0} has commits that the checkout lacks: pull first")]
     Behind(String),
+    #[error("{0} and its upstream both have new commits: run `git pull --rebase`")]
+    Diverged(String),
+    #[error("branch {0} has no upstream: set one with `git branch --set-upstream-to`")]
+    NoUpstream(String),
+    #[error("the commit differs from the one that was checked, as when a hook changes files")]
+    NotAsChecked,
     #[error("{0} already has every commit of the checkout")]
     NothingToPush(String),
     #[error("{0} has moved since the commits were listed")]

@@ -2,7 +2,13 @@
 
 use tokio::task::spawn_blocking;
 
-use super::{GitChangeError, GitPlan, PreparedFix, checkout, plan::GitStep, push::Push};
+use super::{
+    GitChangeError, GitPlan, PreparedFix,
+    checkout::{self, Commit},
+    plan::GitStep,
+    preview, pull,
+    push::Push,
+};
 use crate::{
     domain::{edit::PatchMethod, redacted, short_revision},
     gate::{Authorized, Executor, NotStarted, Outcome},
@@ -13,7 +19,7 @@ use crate::{
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct GitOutcome {
     pub outcome: Outcome,
-    /// The full ID of the commit that was made or pushed.
+    /// The full ID of the commit that was made or pushed. It is there also if only its push has failed.
     pub commit: Option<String>,
 }
 
@@ -26,10 +32,10 @@ pub(crate) async fn execute(
 
     executor: &Executor,
 ) -> Result<GitOutcome, NotStarted> {
-    let (authorization, GitPlan { step, fix, .. }) = authorized.into_parts();
+    let (authorization, GitPlan { step, .. }) = authorized.into_parts();
     let mut commit = None;
     let change = async {
-        match run(step, fix).await {
+        match run(step).await {
             Ok(result) => {
                 commit = result.commit;
                 result.outcome
@@ -41,21 +47,65 @@ pub(crate) async fn execute(
     Ok(GitOutcome { outcome, commit })
 }
 
-async fn run(step: GitStep, fix: PreparedFix) -> Result<GitOutcome, GitChangeError> {
-    let commit = match step {
-        GitStep::Push(push, _) => return send(*push).await,
-        GitStep::Write => return spawn_blocking(move || write(&fix.patch)).await?,
-        GitStep::TakeBack(id) => return spawn_blocking(move || take_back(&fix.patch, &id)).await?,
-        GitStep::Commit => {
-            let message = fix.commit_message();
-            let commit = if fix.proposal.method == PatchMethod::Written {
-                checkout::commit_written
-            } else {
-                checkout::write_and_commit
-            };
-            spawn_blocking(move || commit(&fix.patch, &message)).await??
+async fn run(step: GitStep) -> Result<GitOutcome, GitChangeError> {
+    match step {
+        GitStep::Write(fix) => spawn_blocking(move || write(&fix.patch)).await?,
+        GitStep::Commit(fix) => Ok(committed(commit(*fix).await?)),
+        GitStep::TakeBack(fix, id) => spawn_blocking(move || take_back(&fix.patch, &id)).await?,
+        GitStep::Push(planned) => match planned.fix {
+            Some(fix) if planned.commits_first => commit_and_send(fix, planned.push).await,
+            _ => send(planned.push).await,
+        },
+        GitStep::Pull(roots) => {
+            let mut results = Vec::new();
+            for root in &roots {
+                results.push(pull::fast_forward(root).await?);
+            }
+            Ok(GitOutcome {
+                outcome: Outcome::Done(results.join("; ")),
+                commit: None,
+            })
         }
+    }
+}
+
+async fn commit(fix: PreparedFix) -> Result<Commit, GitChangeError> {
+    let message = fix.commit_message();
+    let commit = if fix.proposal.method == PatchMethod::Written {
+        checkout::commit_written
+    } else {
+        checkout::write_and_commit
     };
+    spawn_blocking(move || commit(&fix.patch, &message)).await?
+}
+
+/// Commits a fix, and pushes it in place of the preview that was checked.
+async fn commit_and_send(fix: PreparedFix, push: Push) -> Result<GitOutcome, GitChangeError> {
+    push.recheck().await?;
+    let commit = commit(fix).await?;
+    let id = commit.id.clone();
+    let sending = async {
+        if !preview::matches(&push.root, &push.head, &id)? {
+            return Err(GitChangeError::NotAsChecked);
+        }
+        send(push.of_commit(id.clone())).await
+    };
+    let made = format!(
+        "committed {} on {}",
+        short_revision(&commit.id),
+        commit.branch
+    );
+    let outcome = match sending.await.map(|sent| sent.outcome) {
+        Ok(outcome) => outcome,
+        Err(err) => Outcome::Failed(redacted(format!("{made}, but nothing was pushed: {err}"))),
+    };
+    Ok(GitOutcome {
+        outcome,
+        commit: Some(commit.id),
+    })
+}
+
+fn committed(commit: Commit) -> GitOutcome {
     let mut text = format!(
         "committed {} on {}",
         short_revision(&commit.id),
@@ -65,10 +115,10 @@ async fn run(step: GitStep, fix: PreparedFix) -> Result<GitOutcome, GitChangeErr
         let files = commit.changed_by_hook.join(", ");
         text.push_str(&format!(". A hook changed {files}, so review the commit"));
     }
-    Ok(GitOutcome {
+    GitOutcome {
         outcome: Outcome::Done(text),
         commit: Some(commit.id),
-    })
+    }
 }
 
 fn write(patch: &Patch) -> Result<GitOutcome, GitChangeError> {

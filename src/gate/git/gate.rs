@@ -1,15 +1,21 @@
 //! Plans a change to a checkout or its remote, as a change for the gate.
 
+use std::path::PathBuf;
+
 use super::{
-    ClusterState, GitChange, GitChangeError, PreparedFix, checkout, plan::GitStep, push::Push,
+    ClusterState, GitChange, GitChangeError, PreparedFix, checkout,
+    plan::{GitStep, PlannedPush},
+    preview,
+    push::Push,
     syncs,
 };
 use crate::{
-    domain::redacted,
+    domain::{CheckoutState, redacted},
     gate::{
         Change, ImpactLine, OperationPlan, ReadOnly, Route, Rules, Tier,
         authorization::summary::Summary, model::data_effect::DataEffect,
     },
+    gitops::Location,
 };
 
 /// The settings that decide whether, and how, a checkout may be changed.
@@ -21,11 +27,10 @@ pub(crate) struct GitGate {
     pub rules: Rules,
 }
 
-/// The work of writing, committing or pushing a fix.
+/// The work of a change to a checkout or its remote.
 #[derive(Clone, Debug)]
 pub struct GitPlan {
     pub(super) step: GitStep,
-    pub(super) fix: PreparedFix,
     gate: GitGate,
 }
 
@@ -40,8 +45,10 @@ impl GitPlan {
 
     pub(in crate::gate) fn syncs_mut(&mut self) -> Option<&mut OperationPlan> {
         match &mut self.step {
-            GitStep::Push(_, syncs) => Some(syncs),
-            GitStep::Write | GitStep::Commit | GitStep::TakeBack(_) => None,
+            GitStep::Push(planned) => Some(&mut planned.syncs),
+            GitStep::Write(_) | GitStep::Commit(_) | GitStep::TakeBack(..) | GitStep::Pull(_) => {
+                None
+            }
         }
     }
 
@@ -52,10 +59,11 @@ impl GitPlan {
 
     /// Whether it is a push of this commit alone, and that has no other files than the patch.
     pub(crate) fn pushes_only(&self, id: &str) -> bool {
-        let GitStep::Push(push, _) = &self.step else {
+        let (GitStep::Push(planned), Some(fix)) = (&self.step, self.step.fix()) else {
             return false;
         };
-        let patched = checkout::names(&self.fix.patch);
+        let push = &planned.push;
+        let patched = checkout::names(&fix.patch);
         let is_patched = |file: &String| patched.contains(&file.as_str());
         push.head == id
             && matches!(&push.commits[..], [commit] if commit.changed.iter().chain(&commit.deleted).all(is_patched))
@@ -63,14 +71,14 @@ impl GitPlan {
 
     /// Plans the syncs of the same commits for another state of the cluster.
     pub(crate) async fn plan_again(&mut self, cluster: &ClusterState) {
-        if let GitStep::Push(push, syncs) = &mut self.step {
-            **syncs = syncs::of_fix(push, &self.fix, cluster).await;
+        if let GitStep::Push(planned) = &mut self.step {
+            planned.syncs = syncs::of_push(&planned.push, planned.fix.as_ref(), cluster).await;
         }
     }
 
     /// Describes it for the gate.
     pub(crate) fn into_change(self) -> Change<Self> {
-        Change::new(self.gate.describe(&self.step, &self.fix), self)
+        Change::new(self.gate.describe(&self.step), self)
     }
 }
 
@@ -83,34 +91,86 @@ impl GitGate {
         fix: &PreparedFix,
         cluster: &ClusterState,
     ) -> Result<Change<GitPlan>, GitChangeError> {
-        if let Some(reason) = self.read_only {
-            return Err(GitChangeError::ReadOnly(reason));
-        }
+        self.check_writable()?;
         if !fix.patch.obstacles().is_empty() {
             return Err(GitChangeError::Blocked(fix.patch.obstacles()));
         }
+        let Location {
+            checkout: root,
+            repository,
+            revision,
+            ..
+        } = &fix.patch.location;
+        let commits_first = change == GitChange::CommitAndPush;
         let step = match change {
-            GitChange::Write => GitStep::Write,
-            GitChange::Commit => GitStep::Commit,
-            GitChange::Push => {
-                let push = Push::read(&fix.patch.location).await?;
-                let syncs = syncs::of_fix(&push, fix, cluster).await;
-                GitStep::Push(push.into(), syncs.into())
+            GitChange::Write => GitStep::Write(fix.clone().into()),
+            GitChange::Commit => GitStep::Commit(fix.clone().into()),
+            GitChange::Pull => GitStep::Pull(vec![root.clone()]),
+            GitChange::Push | GitChange::CommitAndPush => {
+                let preview = if commits_first {
+                    Some(preview::commit(fix).await?)
+                } else {
+                    None
+                };
+                let push = Push::read(root, (repository, revision), preview).await?;
+                let syncs = syncs::of_push(&push, Some(fix), cluster).await;
+                GitStep::Push(
+                    PlannedPush {
+                        push,
+                        syncs,
+                        fix: Some(fix.clone()),
+                        commits_first,
+                    }
+                    .into(),
+                )
             }
         };
-        Ok(GitPlan {
-            step,
-            fix: fix.clone(),
-            gate: self.clone(),
-        }
-        .into_change())
+        Ok(self.change_of(step))
+    }
+
+    /// Plans to push the commits that a checkout already has.
+    pub(crate) async fn plan_push(
+        &self,
+        checkout: &CheckoutState,
+        cluster: &ClusterState,
+    ) -> Result<Change<GitPlan>, GitChangeError> {
+        self.check_writable()?;
+        let push = Push::read(
+            &checkout.root,
+            (&checkout.repository, &checkout.followed),
+            None,
+        )
+        .await?;
+        let syncs = syncs::of_push(&push, None, cluster).await;
+        Ok(self.change_of(GitStep::Push(
+            PlannedPush {
+                push,
+                syncs,
+                fix: None,
+                commits_first: false,
+            }
+            .into(),
+        )))
+    }
+
+    pub(crate) fn plan_pull(&self, roots: Vec<PathBuf>) -> Result<Change<GitPlan>, GitChangeError> {
+        self.check_writable()?;
+        Ok(self.change_of(GitStep::Pull(roots)))
     }
 
     /// Plans to take back a commit that was made from a fix, and could not be pushed.
     pub(crate) fn plan_take_back(&self, fix: &PreparedFix, commit: &str) -> Change<GitPlan> {
+        self.change_of(GitStep::TakeBack(fix.clone().into(), commit.into()))
+    }
+
+    fn check_writable(&self) -> Result<(), GitChangeError> {
+        self.read_only
+            .map_or(Ok(()), |reason| Err(GitChangeError::ReadOnly(reason)))
+    }
+
+    fn change_of(&self, step: GitStep) -> Change<GitPlan> {
         GitPlan {
-            step: GitStep::TakeBack(commit.into()),
-            fix: fix.clone(),
+            step,
             gate: self.clone(),
         }
         .into_change()
@@ -118,22 +178,27 @@ impl GitGate {
 
     /// It records no objects, because none of the cluster is changed, and so none can tell the outcome
     /// of an interrupted change.
-    fn describe(&self, step: &GitStep, fix: &PreparedFix) -> Summary {
+    fn describe(&self, step: &GitStep) -> Summary {
         let change = step.change();
         let syncs = step.syncs();
         let caused = syncs.map_or(Tier::Observe, |syncs| syncs.tier);
-        let own = self.rules.tier_of(change.name(), change.tier());
+        let configured = |change: GitChange| self.rules.tier_of(change.name(), change.tier());
+        let own = match change {
+            GitChange::CommitAndPush => configured(change).max(configured(GitChange::Commit)),
+            _ => configured(change),
+        };
         let tier = own.max(caused);
         let route = match syncs {
             None => Route::Checkout,
             Some(syncs) if syncs.deletes_nothing() => Route::Push,
             Some(_) => Route::Request,
         };
-        let passed = fix.patch.checks.iter().filter(|check| check.ran);
+        let checks = step.fix().into_iter().flat_map(|fix| &fix.patch.checks);
+        let passed = checks.filter(|check| check.ran);
         let passed: Vec<String> = passed
             .map(|check| format!("{} passed", check.name))
             .collect();
-        let mut impact = step.impact(fix);
+        let mut impact = step.impact();
         impact.extend(
             self.rules
                 .describe_raise(change.name(), change.tier().max(caused)),
@@ -141,10 +206,10 @@ impl GitGate {
         for wording in impact.iter_mut().flat_map(ImpactLine::wordings) {
             *wording = redacted(&*wording);
         }
-        let word = (tier >= Tier::Destroy).then(|| fix.proposal.object.key.name.to_string());
+        let word = (tier >= Tier::Destroy).then(|| step.word());
         Summary {
-            title: step.title(fix),
-            commands: vec![redacted(step.command(fix))],
+            title: step.title(),
+            commands: step.commands().iter().map(redacted).collect(),
             targets: syncs.map(|syncs| syncs.targets.clone()).unwrap_or_default(),
             impact,
             volumes: syncs.map(DataEffect::of).unwrap_or_default(),
@@ -154,7 +219,11 @@ impl GitGate {
                 .unwrap_or_default(),
             undo: syncs.and_then(OperationPlan::undo),
             checks: passed.join("; "),
-            purpose: redacted(&fix.proposal.summary),
+            purpose: redacted(
+                step.fix()
+                    .map_or_else(|| step.title(), |fix| fix.proposal.summary.clone()),
+            ),
+            is_approved: change == GitChange::Pull && tier <= Tier::Nudge,
             takes_yes: own < Tier::Destroy && syncs.is_some_and(OperationPlan::takes_yes),
             word: word.unwrap_or_default(),
             cool_down_seconds: self.rules.cool_down(),

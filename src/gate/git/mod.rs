@@ -1,4 +1,4 @@
-//! Writes a fix to a Git checkout, commits it and pushes it.
+//! Writes a fix to a Git checkout, commits it and pushes it. It also pulls.
 
 mod checkout;
 mod edit;
@@ -8,6 +8,8 @@ mod gate;
 pub(crate) mod hook;
 mod plan;
 mod prepared;
+mod preview;
+mod pull;
 mod push;
 mod syncs;
 #[cfg(test)]

@@ -20,9 +20,21 @@ pub(crate) struct PreparedFix {
     pub app: Option<ObjectRef>,
     /// Whether the user has changed its files in an editor.
     pub is_edited: bool,
+    /// The commit message, if the user has written one.
+    pub message: Option<String>,
 }
 
 impl PreparedFix {
+    pub(crate) const fn new(proposal: Proposal, patch: Patch, app: Option<ObjectRef>) -> Self {
+        Self {
+            proposal,
+            patch,
+            app,
+            is_edited: false,
+            message: None,
+        }
+    }
+
     /// Returns the fix with the contents that the user gave one of its files in an editor. It has to be checked again.
     pub(crate) fn edited(&self, file: &str, contents: &str) -> Result<Self, GitChangeError> {
         let mut fix = self.clone();
@@ -52,13 +64,25 @@ impl PreparedFix {
         Ok(fix)
     }
 
+    /// Returns the first line of its commit message.
+    pub(crate) fn subject(&self) -> String {
+        self.commit_message()
+            .lines()
+            .next()
+            .unwrap_or_default()
+            .into()
+    }
+
     /// Describes the files that no longer parse. A generator's file may be in any format.
     pub(crate) fn invalid_yaml(&self) -> Vec<String> {
         self.patch.files.iter().filter_map(yaml_blocker).collect()
     }
 
-    /// Returns the commit message: the summary as its subject, and the reason as its body.
-    pub(super) fn commit_message(&self) -> String {
+    /// Returns the commit message: by default the summary as its subject, and the reason as its body.
+    pub(crate) fn commit_message(&self) -> String {
+        if let Some(message) = &self.message {
+            return message.clone();
+        }
         let subject = redacted(clean(&self.proposal.summary));
         let body = wrap(&redacted(clean(&self.proposal.reason)), MESSAGE_WIDTH);
         format!("{subject}\n\n{}\n", body.join("\n"))

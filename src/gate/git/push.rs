@@ -9,9 +9,7 @@ use super::{
     GitChangeError,
     hook::{CHECKED_VARIABLE, checked_ref},
 };
-use crate::gitops::{
-    Checkout, GitError, Location, comparison::Branch, repository::git, without_credentials,
-};
+use crate::gitops::{Checkout, GitError, comparison::Branch, repository::git, without_credentials};
 
 /// The time in which the remote must list its branches.
 pub(super) const LIST_TIMEOUT: Duration = Duration::from_secs(20);
@@ -45,21 +43,27 @@ pub(super) struct PushedCommit {
 }
 
 impl Push {
-    /// Asks the remote for the followed branch, and lists the commits that it lacks.
-    pub(super) async fn read(location: &Location) -> Result<Self, GitChangeError> {
-        let checkout = Checkout::open(&location.checkout)?;
+    /// Asks the remote for the followed branch, and lists the commits that it lacks. A `preview`
+    /// stands for a commit that has yet to be made.
+    pub(super) async fn read(
+        root: &Path,
+        (repository, revision): (&str, &str),
+        preview: Option<String>,
+    ) -> Result<Self, GitChangeError> {
+        let checkout = Checkout::open(root)?;
         let root = checkout.root();
         let current = checkout.branch()?.ok_or(GitChangeError::Detached)?;
-        let remote = checkout.remote_for(&location.repository)?;
-        let remote = remote.ok_or_else(|| GitChangeError::NoRemote(location.repository.clone()))?;
-        let (branch, base) = remote_branch(root, &remote, &location.revision).await?;
+        let remote = checkout.remote_for(repository)?;
+        let remote = remote.ok_or_else(|| GitChangeError::NoRemote(repository.into()))?;
+        let (branch, base) = remote_branch(root, &remote, revision).await?;
         if branch != current {
             return Err(GitChangeError::OtherBranch {
                 current,
                 followed: branch,
             });
         }
-        let head = checkout.head()?;
+        let is_preview = preview.is_some();
+        let head = preview.map_or_else(|| checkout.head(), Ok)?;
         let name = format!("{remote}/{branch}");
         if head == base {
             return Err(GitChangeError::NothingToPush(name));
@@ -68,7 +72,14 @@ impl Push {
         if git::run(root, &["merge-base", "--is-ancestor", &base, &head]).is_err() {
             return Err(GitChangeError::Behind(name));
         }
-        let commits = commits(root, &base, &head)?;
+        let mut commits = commits(root, &base, &head)?;
+        // The real commit gets another ID.
+        if is_preview
+            && let Some(first) = commits.first_mut()
+            && let Some((_, subject)) = first.title.split_once(' ')
+        {
+            first.title = format!("the new commit is \"{subject}\"");
+        }
         let urls = git::run(
             root,
             &["remote", "get-url", "--push", "--all", "--", &remote],
@@ -128,14 +139,19 @@ impl Push {
         })
     }
 
+    /// Returns the push of another commit with the same contents.
+    pub(super) fn of_commit(self, head: String) -> Self {
+        Self { head, ..self }
+    }
+
     /// The remote branch, such as `origin/main`.
     pub(super) fn destination(&self) -> String {
         format!("{}/{}", self.remote, self.branch.name)
     }
 
-    /// The arguments of `git`. They name the commit, so that later commits are not pushed with it.
-    pub(super) fn arguments(&self) -> [String; 6] {
-        let refspec = format!("{}:refs/heads/{}", self.head, self.branch.name);
+    /// The arguments of `git`. They name a commit, so that later ones are not pushed with it.
+    pub(super) fn arguments_for(&self, commit: &str) -> [String; 6] {
+        let refspec = format!("{commit}:refs/heads/{}", self.branch.name);
         let tags = "--no-follow-tags";
         let submodules = "--recurse-submodules=no";
         ["push", tags, submodules, "--", &self.remote, &refspec].map(str::to_owned)
@@ -153,7 +169,13 @@ impl Push {
     /// Pushes the commits.
     pub(super) async fn send(&self) -> Result<(), GitError> {
         let checked = [(CHECKED_VARIABLE, checked_ref(&self.head, &self.branch.name))];
-        let sent = git::run_remote(&self.root, &self.arguments(), &checked, PUSH_TIMEOUT).await;
+        let sent = git::run_remote(
+            &self.root,
+            &self.arguments_for(&self.head),
+            &checked,
+            PUSH_TIMEOUT,
+        )
+        .await;
         sent.map(drop)
     }
 }

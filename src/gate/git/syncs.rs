@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use futures::future::BoxFuture;
 
-use super::{PreparedFix, hook::checked_ref, push::Push};
+use super::{PreparedFix, hook::checked_ref, plan::subject_of, push::Push};
 use crate::{
     domain::{Key, ObjectRef, Profile, Time, fate::AppSync},
     gate::{
@@ -26,10 +26,12 @@ pub(crate) struct CheckedPush {
     /// The Applications and ApplicationSets that may follow the branch, and were not read.
     pub unread: Vec<ObjectRef>,
     pub failures: Vec<String>,
-    /// The failures that recreating their object ends.
-    pub immutable: Vec<(ObjectRef, String)>,
+    /// What recreating an object ends, each with whether it is a failure.
+    pub immutable: Vec<(ObjectRef, String, bool)>,
     pub warnings: Vec<String>,
     pub not_checked: Vec<String>,
+    /// Whether `redbutton check` calls it ●, as far as it deletes no data.
+    pub is_green: bool,
 }
 
 type Check = dyn Fn(Revisions) -> BoxFuture<'static, Result<CheckedPush, String>> + Send + Sync;
@@ -55,16 +57,17 @@ impl ClusterState {
     }
 }
 
-/// Plans the syncs that the push of a fix causes.
-pub(super) async fn of_fix(
+/// Plans the syncs that a push causes, which may be that of a fix.
+pub(super) async fn of_push(
     push: &Push,
-    fix: &PreparedFix,
+    fix: Option<&PreparedFix>,
     cluster: &ClusterState,
 ) -> OperationPlan {
+    let app = fix.and_then(|fix| fix.app.as_ref());
     plan(
         std::slice::from_ref(push),
-        &fix.proposal.object,
-        fix.app.as_ref(),
+        &subject_of(push, fix),
+        app,
         cluster,
     )
     .await
@@ -86,6 +89,7 @@ pub(super) async fn plan(
     );
     let mut lines = Vec::new();
     let mut facts = PushFacts::default();
+    let mut green = 0;
     for push in pushes {
         let Some(check) = &cluster.check else { break };
         let base = if push.base.is_empty() {
@@ -107,6 +111,7 @@ pub(super) async fn plan(
                 continue;
             }
         };
+        green += usize::from(checked.is_green && checked.unread.is_empty());
         for (diff, sync) in &checked.apps {
             planner.add(diff, sync, app);
         }
@@ -118,17 +123,22 @@ pub(super) async fn plan(
             .checked_refs
             .push(checked_ref(&push.head, &push.branch.name));
         // The notes of a fix say that its own object has to be recreated.
-        facts.failures.extend(
-            checked
-                .immutable
-                .into_iter()
-                .filter(|(other, _)| other != object)
-                .map(|(_, text)| text)
-                .chain(checked.failures),
-        );
+        let mut warnings = checked.warnings;
+        for (_, text, is_failure) in checked
+            .immutable
+            .into_iter()
+            .filter(|(other, ..)| other != object)
+        {
+            let list = if is_failure {
+                &mut facts.failures
+            } else {
+                &mut warnings
+            };
+            list.push(text);
+        }
+        facts.failures.extend(checked.failures);
         lines.extend(
-            checked
-                .warnings
+            warnings
                 .into_iter()
                 .map(|text| ImpactLine::new(ImpactLevel::Caution, text)),
         );
@@ -145,6 +155,9 @@ pub(super) async fn plan(
         line
     });
     let mut plan = planner.finish(object, app);
+    if green == pushes.len() {
+        plan.ask_no_more_than_the_hook();
+    }
     plan.impact.splice(0..0, failures.chain(lines));
     *plan.premises.push = facts;
     plan.sort();

@@ -45,6 +45,7 @@ fn prepared(checkout: PathBuf) -> PreparedFix {
     };
     PreparedFix {
         is_edited: false,
+        message: None,
         proposal: Proposal {
             object: ObjectRef::new("Service", "shop", "web"),
             summary: "Fix the selector".into(),
@@ -58,6 +59,8 @@ fn prepared(checkout: PathBuf) -> PreparedFix {
             explains_recreation: false,
             fallbacks: Vec::new(),
             drops: Vec::new(),
+            risks: Vec::new(),
+            is_guess: false,
             is_chosen: false,
         },
         patch: Patch {
@@ -340,4 +343,55 @@ async fn a_raised_tier_needs_the_glass_the_cool_down_and_the_name() {
     ] {
         assert_eq!(commit.objection(answer(&glass, typed, now)), expected);
     }
+}
+
+#[tokio::test]
+async fn one_confirmation_commits_and_pushes() {
+    let Some(fixture) = Fixture::new() else {
+        return;
+    };
+    let start = fixture.git(&["rev-parse", "HEAD"]);
+    let cluster = ClusterState::unread();
+    let plan = fixture
+        .gate
+        .plan(GitChange::CommitAndPush, &fixture.fix, &cluster);
+    let plan = plan.await.unwrap();
+    assert_eq!(fixture.git(&["rev-parse", "HEAD"]), start);
+    assert_eq!(fixture.git(&["status", "--porcelain"]), "");
+
+    assert!(matches!(fixture.execute(&plan).await, Outcome::Done(_)));
+    assert_eq!(fixture.git(&["rev-parse", "HEAD^"]), start);
+    let remote = fixture.git(&["ls-remote", "--refs", "origin"]);
+    assert!(remote.starts_with(&fixture.git(&["rev-parse", "HEAD"])));
+}
+
+#[tokio::test]
+async fn a_pull_only_fast_forwards_and_keeps_what_is_modified() {
+    let Some(fixture) = Fixture::new() else {
+        return;
+    };
+    fixture.git(&["branch", "--set-upstream-to", "origin/main"]);
+    let fall_behind = |text: &str| {
+        fs::write(fixture.file("a.yaml"), text).unwrap();
+        fixture.git(&["commit", "-am", "Theirs"]);
+        fixture.git(&["push"]);
+        fixture.git(&["reset", "--hard", "HEAD^"]);
+    };
+    let plan = fixture.gate.plan_pull(vec![fixture.file("")]).unwrap();
+    let pull = async || fixture.execute(&plan).await.describe();
+    let text = || fs::read_to_string(fixture.file("a.yaml")).unwrap();
+
+    fall_behind("a: 3\n");
+    assert_eq!(pull().await, "done: pulled 1 commit into main");
+    assert_eq!(text(), "a: 3\n");
+
+    fall_behind("a: 4\n");
+    fs::write(fixture.file("a.yaml"), "a: mine\n").unwrap();
+    assert!(pull().await.starts_with("failed"));
+    assert_eq!(text(), "a: mine\n");
+
+    fixture.git(&["commit", "-am", "Mine"]);
+    let own = fixture.git(&["rev-parse", "HEAD"]);
+    assert!(pull().await.starts_with("failed"));
+    assert_eq!(fixture.git(&["rev-parse", "HEAD"]), own);
 }

@@ -45,9 +45,13 @@ fn split(line: &str) -> Option<(PathBuf, String, impl Iterator<Item = String>)> 
     }
 }
 
-/// Whether a command stages or commits files.
+/// Whether a command stages or commits files, or brings in the commits of the configured upstream.
 pub(in crate::gate) fn only_changes_checkout(line: &str) -> bool {
-    split(line).is_some_and(|(_, verb, _)| matches!(&*verb, "add" | "commit"))
+    split(line).is_some_and(|(_, verb, mut options)| match &*verb {
+        "add" | "commit" => true,
+        "fetch" | "pull" => options.all(|option| matches!(&*option, "--ff-only" | "--rebase")),
+        _ => false,
+    })
 }
 
 /// A `git push` that can be tried with a dry run.

@@ -167,8 +167,13 @@ impl Operation {
                 self,
                 Self::Pod(_)
                     | Self::Workload(WorkloadOperation::Restart)
-                    | Self::Vm(VmOperation::Restart)
-                    | Self::Guest(GuestOperation::Reboot | GuestOperation::TakeSnapshot(_))
+                    | Self::Job(JobOperation::Trigger)
+                    | Self::Vm(VmOperation::Restart | VmOperation::Unpause)
+                    | Self::Guest(
+                        GuestOperation::Reboot
+                            | GuestOperation::Resume
+                            | GuestOperation::TakeSnapshot(_)
+                    )
                     | Self::App(AppOperation::Sync(_))
             )
     }

@@ -550,7 +550,23 @@ impl OperationPlan {
         losses
     }
 
-    /// Whether the syncs of a push are known to delete nothing.
+    /// Makes the syncs of a push that has passed its check an ordinary push, unless they delete data.
+    /// `git push` would not ask either, and what Git has deleted comes back with a revert.
+    pub(in crate::gate) fn ask_no_more_than_the_hook(&mut self) {
+        if self.deletes_data() || !self.destructions.is_empty() {
+            return;
+        }
+        self.tier = self.tier.min(Tier::Disrupt);
+        self.operation = Operation::App(AppOperation::Sync(SyncOptions::APPLY));
+        self.targets.clear();
+        for line in &mut self.impact {
+            if line.level == ImpactLevel::Loss {
+                line.level = ImpactLevel::Caution;
+            }
+        }
+    }
+
+    /// Whether the syncs of a push are known to delete nothing that Git cannot bring back.
     pub(in crate::gate) fn deletes_nothing(&self) -> bool {
         self.tier < Tier::Destroy
             && self.operation == Operation::App(AppOperation::Sync(SyncOptions::APPLY))

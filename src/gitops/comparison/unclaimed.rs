@@ -307,7 +307,7 @@ impl RepoDiff {
     }
 
     /// Drops the results of the kustomizations that build, and whose changed files Applications render too.
-    pub(super) fn forget_covered_kustomizations(&mut self) {
+    pub(crate) fn forget_covered_kustomizations(&mut self) {
         if self
             .apps
             .iter()

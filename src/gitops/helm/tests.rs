@@ -157,6 +157,8 @@ impl Release {
                 explains_recreation: false,
                 fallbacks: Vec::new(),
                 drops: Vec::new(),
+                risks: Vec::new(),
+                is_guess: false,
                 is_chosen: false,
             };
             gitops::patch(&self.checkouts, target, &proposal)

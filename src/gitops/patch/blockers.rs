@@ -112,7 +112,7 @@ pub(in crate::gitops) fn of_revision(
             && query(&["merge-base", "--is-ancestor", synced, "HEAD"])?.is_some();
         if !is_merged {
             blockers.push(format!(
-                "the checkout lacks the commit {} that Argo CD is at: run git pull",
+                "the checkout lacks the commit {} that Argo CD is at: pull first",
                 &synced[..7]
             ));
         }

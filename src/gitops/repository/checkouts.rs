@@ -98,6 +98,14 @@ impl Checkouts {
                 return Ok((checkout, Some(note)));
             }
         }
+        self.of_repository(repository)
+    }
+
+    /// Returns the configured checkout of a repository or else the current one, with a note if that stands in.
+    pub(super) fn of_repository(
+        &self,
+        repository: String,
+    ) -> Result<(Checkout, Option<String>), SourceError> {
         let mut configured = self.configured.iter();
         if let Some((_, dir)) = configured.find(|(url, _)| same_repository(url, &repository)) {
             return match Checkout::open(dir) {
@@ -139,32 +147,6 @@ impl Checkouts {
         let checkout = Checkout::open(self.current.as_ref()?).ok()?;
         let is_clone = matches!(checkout.remote_for(repository), Ok(Some(_)));
         is_clone.then_some(checkout)
-    }
-
-    /// Returns the subject of a commit, from any checkout that has it.
-    pub(crate) fn subject_of(&self, commit: &str) -> Option<String> {
-        let mut dirs = self
-            .configured
-            .iter()
-            .map(|(_, dir)| dir)
-            .chain(&self.current);
-        let dir = dirs.find(|dir| Checkout::at(dir).has_commit(commit))?;
-        Some(
-            super::git::run(
-                dir,
-                &[
-                    "log",
-                    "-1",
-                    "--no-show-signature",
-                    "--format=%s",
-                    commit,
-                    "--",
-                ],
-            )
-            .ok()?
-            .trim()
-            .into(),
-        )
     }
 
     /// Returns the checkouts to search for an object that has no Application. One that cannot be

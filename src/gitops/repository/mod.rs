@@ -7,4 +7,5 @@ pub(super) mod checkouts;
 pub(super) mod draft;
 pub(crate) mod git;
 pub(crate) mod sent;
+mod state;
 pub(super) mod version;

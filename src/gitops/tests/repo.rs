@@ -239,6 +239,8 @@ impl Live {
             explains_recreation: false,
             fallbacks: Vec::new(),
             drops: Vec::new(),
+            risks: Vec::new(),
+            is_guess: false,
             is_chosen: false,
         };
         self.as_target(|target| patch_with(checkouts, target, &proposal, renderers))

@@ -5,10 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
-use super::{references::references, worked::Worked};
+use super::{later::onset, references::references, worked::Worked};
 use crate::{
     domain::{
-        BeforeAfter, ObjectRef, Quantity, Time,
+        BeforeAfter, Object, ObjectRef, Quantity, Time,
         declared::manifest::{Rendered, is_rendered_as, object_of},
         distinct,
         edit::{FieldPath, PathStep},
@@ -28,7 +28,14 @@ const SOON: i64 = 3600;
 /// The same for a change that it names. A ConfigMap has no limit, because it may be read only at the next restart.
 const DAY: i64 = 86_400;
 /// Seconds by which the recorded time of a sync may be late.
-const SLACK: i64 = 2;
+pub(super) const SLACK: i64 = 2;
+
+/// Causes that any change to a pod template can bring out, because the new pod waits for the old one.
+const OF_ANY_ROLLOUT: [&str; 3] = [
+    causes::HOST_PORT_CONFLICT,
+    causes::ROLLING_UPDATE_HOLDS_VOLUME,
+    causes::RWOP_IN_USE,
+];
 
 /// How a commit is tied to a failure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -77,7 +84,7 @@ pub(crate) fn differences(object: &ObjectRef, versions: BeforeAfter<&Rendered>) 
         .collect()
 }
 
-fn words(text: &str) -> impl Iterator<Item = &str> {
+pub(super) fn words(text: &str) -> impl Iterator<Item = &str> {
     text.split(|c: char| !c.is_alphanumeric() && !"-_.".contains(c))
         .map(|word| word.trim_matches(['-', '.']))
 }
@@ -87,17 +94,21 @@ fn words(text: &str) -> impl Iterator<Item = &str> {
 pub(crate) struct Failure {
     pub(super) cause: Cause,
     /// The object to fix, and the configuration that it reads.
-    own: Vec<ObjectRef>,
+    pub(super) own: Vec<ObjectRef>,
     /// The other objects whose fields are evidence.
-    compared: Vec<ObjectRef>,
+    pub(super) compared: Vec<ObjectRef>,
     /// What the failing objects refer to.
     pub(super) needed: Vec<ObjectRef>,
     /// The hosts in their settings.
     pub(super) hosts: Vec<String>,
     /// The words of the errors or, where the objects confirm the cause, of all its evidence.
-    words: BTreeSet<String>,
+    pub(super) words: BTreeSet<String>,
     /// The first symptom on record.
     pub(super) began: Option<Time>,
+    /// Since when the failing object fails without a break, at the latest. `began` may be of an earlier fault.
+    pub(super) onset: Option<Time>,
+    /// See [`Self::absent`].
+    pub(super) missed: Vec<ObjectRef>,
     now: Time,
     pub(super) worked: Worked,
     /// The Applications that have synced at some time.
@@ -132,7 +143,8 @@ impl Failure {
             .iter()
             .filter(|object| object.kind != "Node" && object.kind != "Application")
             .flat_map(|object| timeline(inventory, Some(object), &[]))
-            .filter(|entry| entry.kind.is_symptom());
+            .filter(|entry| entry.object.kind != "Node")
+            .filter(|entry| entry.kind.is_symptom() && !has_settled(inventory, &entry.object));
         let synced = inventory.apps.iter().filter(|app| !app.history.is_empty());
         let mut failure = Self {
             now,
@@ -156,10 +168,17 @@ impl Failure {
                 .map(String::from)
                 .collect(),
             began: symptoms.map(|entry| entry.at).min(),
+            onset: onset(inventory, diagnosis, cause, now),
+            missed: Vec::new(),
             compared: objects,
             cause: cause.clone(),
         };
-        let absent = failure.absent(inventory);
+        let needed = failure.named_needs();
+        let absent = Vec::from_iter(
+            needed
+                .filter(|object| inventory.exists(object).is_absent())
+                .cloned(),
+        );
         let syncs = inventory.apps.iter().flat_map(|app| &app.operation);
         failure.is_pruned = syncs.flat_map(|sync| &sync.results).any(|result| {
             result.status == "Pruned"
@@ -169,6 +188,7 @@ impl Failure {
                     &result.name,
                 ))
         });
+        failure.missed = absent;
         failure
     }
 
@@ -178,11 +198,8 @@ impl Failure {
     }
 
     /// Returns the needed objects that the evidence names, and that the cluster is known to lack.
-    pub(crate) fn absent(&self, inventory: &Inventory) -> Vec<ObjectRef> {
-        let needed = self
-            .named_needs()
-            .filter(|object| inventory.exists(object).is_absent());
-        needed.cloned().collect()
+    pub(crate) fn absent(&self) -> &[ObjectRef] {
+        &self.missed
     }
 
     /// Returns a linked workload with the pod template that still serves, and its linked fields in that template.
@@ -268,6 +285,8 @@ impl Failure {
                 } else {
                     self.exceeds_quota(object, &path, values)
                         || self.names_difference(object, &path, values)
+                        || is_own && self.names_field(&path, values)
+                        || self.refers_to_cause(manifest, new)
                 };
                 if is_named {
                     named.push((object.clone(), path));
@@ -282,7 +301,8 @@ impl Failure {
                 fields: named,
             });
         }
-        let is_open = self.cause.confidence < confidence::CONFIRMED;
+        let is_open = self.cause.confidence < confidence::CONFIRMED
+            || OF_ANY_ROLLOUT.contains(&&*self.cause.runbook);
         (is_open
             && !unnamed.is_empty()
             && delay.is_some_and(|delay| (-SLACK..SOON).contains(&delay)))
@@ -347,7 +367,11 @@ impl Failure {
     }
 
     /// Whether a change gives more of what has run out.
-    fn is_harmless(&self, path: &FieldPath, values: BeforeAfter<Option<&Value>>) -> bool {
+    pub(super) fn is_harmless(
+        &self,
+        path: &FieldPath,
+        values: BeforeAfter<Option<&Value>>,
+    ) -> bool {
         let BeforeAfter {
             before: old,
             after: new,
@@ -368,8 +392,41 @@ impl Failure {
         is_lacking && old.is_some() && new > old
     }
 
+    /// Whether a new value is the reference of a manifest to the object that the cause is about.
+    fn refers_to_cause(&self, manifest: &Value, new: Option<&Value>) -> bool {
+        let wanted = &self.cause.object;
+        let is_it =
+            |used: &ObjectRef| (&used.kind, &used.key.name) == (&wanted.kind, &wanted.key.name);
+        new.is_some_and(|new| *new == *wanted.key.name) && references(manifest).iter().any(is_it)
+    }
+
+    /// Whether the evidence has the new image of a container, or the key of a new field, such as `runAsNonRoot`.
+    fn names_field(&self, path: &FieldPath, values: BeforeAfter<Option<&Value>>) -> bool {
+        let Some(new) = values.after else {
+            return false;
+        };
+        let mut quotes = self
+            .cause
+            .evidence
+            .iter()
+            .filter(|evidence| evidence.supports);
+        if let ([.., "image"], Some(image)) = (&path.key_names()[..], new.as_str()) {
+            return self.cause.id.starts_with("image-")
+                && quotes.any(|evidence| evidence.quote.contains(image));
+        }
+        let is_named = |field: &FieldPath| {
+            let keys = field.key_names();
+            keys.last()
+                .is_some_and(|key| key.contains(char::is_uppercase) && self.words.contains(*key))
+        };
+        is_named(path)
+            || FieldPath::leaves(new)
+                .iter()
+                .any(|(leaf, _)| is_named(leaf))
+    }
+
     /// Whether the evidence has a word that only one version of a field has, or the name of a changed setting.
-    fn names_difference(
+    pub(super) fn names_difference(
         &self,
         object: &ObjectRef,
         path: &FieldPath,
@@ -432,6 +489,11 @@ impl Failure {
             .filter(is_telling)
             .any(|word| self.words.contains(word))
     }
+}
+
+/// Whether it is a pod that works and has never crashed. Its probes may have failed while it started.
+fn has_settled(inventory: &Inventory, object: &ObjectRef) -> bool {
+    matches!(inventory.object(object), Some(Object::Pod(pod)) if pod.is_ready() && pod.restarts() == 0)
 }
 
 /// Whether a manifest is an object, or generates it.

@@ -9,7 +9,9 @@ use crate::{
         declared::manifest::{Rendered, is_rendered_as},
         distinct,
         edit::{FieldPath, PathEdit, Repair},
-        join_truncated, label, short_revision,
+        join_truncated, label,
+        repo_path::file_name,
+        short_revision,
     },
     insight::{
         diagnosis::{
@@ -17,6 +19,7 @@ use crate::{
             confidence,
         },
         incidents::Incident,
+        repair::FixCommit,
         revisions::diff,
     },
     mask::{Masked, sanitize},
@@ -79,6 +82,33 @@ pub(crate) struct EarlierCommit {
     pub objects: Rendered,
 }
 
+/// The key of a generated ConfigMap or Secret that a cause names.
+#[derive(Clone, PartialEq, Eq)]
+pub(crate) struct GeneratedKey {
+    pub app: ObjectRef,
+    pub object: ObjectRef,
+    pub key: String,
+    /// The file that its value comes from, and the line.
+    pub place: (String, usize),
+}
+
+impl GeneratedKey {
+    /// Has the first step name the file, because nobody can edit the object.
+    fn explain(&self, cause: &mut Cause) {
+        let (file, _) = &self.place;
+        let Some(step) = cause.fix.steps.first_mut() else {
+            return;
+        };
+        let in_object = format!("{} in {}", self.key, label(&self.object));
+        *step = if step.contains(&in_object) && file_name(file) == self.key {
+            step.replace(&in_object, file)
+        } else {
+            format!("{step}. {} comes from {file}", self.key)
+        };
+        cause.fix.summary.clone_from(step);
+    }
+}
+
 /// What the checkout shows about one cause.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub(crate) struct GitTrace {
@@ -89,8 +119,16 @@ pub(crate) struct GitTrace {
     /// An Application that Argo CD cannot build, with the commit that it last synced and the one that it has.
     pub last_sync: Option<(ObjectRef, BeforeAfter<String>)>,
     pub commit: Option<BlamedCommit>,
+    /// A later commit that addresses the cause.
+    pub fix: Option<FixCommit>,
+    pub generated: Option<GeneratedKey>,
     /// Why a commit may have been missed.
     pub gap: Option<String>,
+}
+
+/// Returns what follows the title of an incident that a commit has caused.
+pub(crate) fn commit_remark(id: &str) -> String {
+    format!(" (commit {})", short_revision(id))
 }
 
 fn describe(place: Option<&(String, usize)>) -> String {
@@ -253,6 +291,15 @@ impl BlamedCommit {
 }
 
 impl GitTrace {
+    /// Returns the file and the line to edit with their Application, where no live object leads to them.
+    pub(crate) fn place(&self) -> Option<(&ObjectRef, &(String, usize))> {
+        let of_defect = self
+            .defects
+            .first()
+            .and_then(|defect| Some((&defect.app, defect.place.as_ref()?)));
+        of_defect.or(self.generated.as_ref().map(|key| (&key.app, &key.place)))
+    }
+
     /// Adds it to the first cause of a diagnosis.
     pub(crate) fn add_to(&self, diagnosis: &mut Diagnosis, runbooks: &Runbooks, now: Time) {
         // What a pruned Namespace waits for is not the cause.
@@ -270,6 +317,9 @@ impl GitTrace {
         let Some(cause) = diagnosis.causes.first_mut() else {
             return;
         };
+        if let Some(generated) = &self.generated {
+            generated.explain(cause);
+        }
         if let Some(defect) = self.defects.first() {
             defect.explain(cause, runbooks);
         }
@@ -326,9 +376,11 @@ impl GitTrace {
             (incident.title, incident.cause, incident.confidence) =
                 (cause.title.clone(), cause.id.clone(), cause.confidence);
         }
-        if let Some(commit) = &self.commit {
-            incident.title += &format!(" (commit {})", short_revision(&commit.id));
-        }
+        incident.title += &self
+            .commit
+            .as_ref()
+            .map(|commit| commit_remark(&commit.id))
+            .unwrap_or_default();
     }
 }
 

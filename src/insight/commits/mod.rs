@@ -3,6 +3,7 @@
 
 mod blame;
 mod explain;
+mod later;
 mod references;
 mod removal;
 #[cfg(test)]
@@ -10,6 +11,9 @@ mod tests;
 mod worked;
 
 pub(crate) use blame::{Failure, Link, Strength, differences, involved};
-pub(crate) use explain::{BlamedCommit, EarlierCommit, GitTrace, SyncDefect};
+pub(crate) use explain::{
+    BlamedCommit, EarlierCommit, GeneratedKey, GitTrace, SyncDefect, commit_remark,
+};
+pub(crate) use later::onset;
 pub(crate) use references::references;
 pub(crate) use worked::{failing_since, serving_revision};

@@ -246,3 +246,29 @@ fn going_back_minds_the_data() {
     let images = ["web:1", "web:2"].map(|image| deployment("web", &json!({"image": image})));
     assert!(take_back(images, Vec::new()).unwrap().notes[0].contains("migrated data"));
 }
+
+#[test]
+fn a_confirmed_cause_blames_the_field_that_its_evidence_names() {
+    let mut failure = failure(&empty_cluster(at(0)));
+    failure.cause.confidence = 0.97;
+    failure.words.insert("runAsNonRoot".into());
+    let adds = |field: &str| [json!({}), json!({"securityContext": {field: true}})];
+    assert_eq!(
+        strength_for(&failure, "web", adds("runAsNonRoot"), -1),
+        Some(Strength::Named)
+    );
+    assert_eq!(
+        strength_for(&failure, "web", adds("allowPrivilegeEscalation"), -1),
+        None
+    );
+
+    // A tag may be too short to count as a word.
+    failure.cause.id = "image-not-found".into();
+    failure.cause.evidence[0].quote = "cannot pull app:2".into();
+    let tags = |new: &str| [json!({"image": "app:1"}), json!({"image": new})];
+    assert_eq!(
+        strength_for(&failure, "web", tags("app:2"), -1),
+        Some(Strength::Named)
+    );
+    assert_eq!(strength_for(&failure, "web", tags("app:3"), -1), None);
+}

@@ -7,7 +7,11 @@ use std::{
 };
 
 use super::{Cause, Diagnosis, Runbooks, review::Grounds};
-use crate::{domain::Time, insight::commits::GitTrace};
+use crate::{
+    domain::Time,
+    insight::{StageStatus, commits::GitTrace, repair::RepairProgress, stuck_path},
+    inventory::Inventory,
+};
 
 /// A masked [`Diagnosis`] with the unmasked grounds of its causes, which other programs do not get.
 #[derive(Clone, PartialEq)]
@@ -18,6 +22,10 @@ pub struct Conclusion {
     pub is_brief: bool,
     /// What Git shows about its first cause, once that has been read.
     pub(crate) trace: Option<Arc<GitTrace>>,
+    /// How far a commit has come that addresses that cause.
+    pub(crate) repair: Option<Box<RepairProgress>>,
+    /// The diagnosis as it was before its trace.
+    pub(super) untraced: Option<Box<Diagnosis>>,
 }
 
 impl Conclusion {
@@ -34,9 +42,36 @@ impl Conclusion {
         self.grounds.extend(grounds);
     }
 
-    pub(crate) fn add_trace(&mut self, trace: Arc<GitTrace>, runbooks: &Runbooks, now: Time) {
+    pub(crate) fn add_trace(
+        &mut self,
+        trace: Arc<GitTrace>,
+        inventory: &Inventory,
+        runbooks: &Runbooks,
+        now: Time,
+    ) {
+        self.untraced = Some(self.diagnosis.clone().into());
         trace.add_to(&mut self.diagnosis, runbooks, now);
+        if let Some((fix, cause)) = trace.fix.clone().zip(self.diagnosis.causes.first_mut()) {
+            let repair = RepairProgress::of(fix, inventory, now);
+            repair.explain(cause);
+            self.repair = Some(repair.into());
+        }
         self.trace = Some(trace);
+    }
+
+    /// Takes out what Git has shown, so that it can be read again.
+    pub(crate) fn forget_trace(&mut self) {
+        if let Some(untraced) = self.untraced.take() {
+            (self.diagnosis, self.trace, self.repair) = (*untraced, None, None);
+        }
+    }
+
+    /// Returns the stages to show: those of its repair, or else of the volume or the Secret that is stuck.
+    pub(crate) fn stages(&self, inventory: &Inventory) -> Vec<(&'static str, StageStatus)> {
+        match &self.repair {
+            Some(repair) => repair.stages().into(),
+            None => stuck_path(inventory, self),
+        }
     }
 
     pub(crate) fn into_diagnosis(self) -> Diagnosis {
@@ -52,6 +87,8 @@ impl From<Diagnosis> for Conclusion {
             grounds,
             is_brief: false,
             trace: None,
+            repair: None,
+            untraced: None,
         }
     }
 }

@@ -286,5 +286,7 @@ fn concluded(
         grounds,
         is_brief: description == Description::Brief,
         trace: None,
+        repair: None,
+        untraced: None,
     }
 }

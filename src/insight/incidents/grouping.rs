@@ -283,6 +283,14 @@ impl<'a> IncidentBuilder<'a> {
             (group.finish(), suspects)
         });
         let mut incidents: Vec<_> = finished.collect();
+        // A forecast rests on samples, and the kubelet takes none while the pod crashes.
+        let full = incidents
+            .iter()
+            .filter(|(incident, _)| incident.cause == causes::DISK_FULL);
+        let full = BTreeSet::from_iter(full.map(|(incident, _)| incident.root.clone()));
+        incidents.retain(|(incident, _)| {
+            incident.cause != causes::VOLUME_FILLING_UP || !full.contains(&incident.root)
+        });
         incidents.compact_sort_by_cached_key(|(incident, _)| {
             let weight = (
                 incident.severity,

@@ -2,7 +2,7 @@
 //! may look healthy and still be what others fail for.
 
 use super::{Incident, Scan};
-use crate::insight::diagnosis::{Cause, Diagnosis, confidence};
+use crate::insight::diagnosis::{Cause, Diagnosis, causes, confidence};
 
 impl Scan {
     /// Puts the cause of the subject's incident first, or right after a confirmed cause of its own.
@@ -32,7 +32,11 @@ impl Scan {
             ),
             _ => return,
         };
-        diagnosis.causes.retain(|other| other.id != cause.id);
+        let is_overtaken =
+            |other: &Cause| cause.id == causes::DISK_FULL && other.id == causes::VOLUME_FILLING_UP;
+        diagnosis
+            .causes
+            .retain(|other| other.id != cause.id && !is_overtaken(other));
         diagnosis.causes.insert(at, cause.clone());
         let mut ceiling = 1.0_f64;
         for cause in &mut diagnosis.causes {

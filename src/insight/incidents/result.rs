@@ -15,6 +15,7 @@ use crate::{
         commits::GitTrace,
         diagnosis::{Conclusion, Runbooks},
     },
+    inventory::Inventory,
 };
 
 /// The result of a scan. It shares its diagnoses with the cache, because copying them takes megabytes
@@ -117,6 +118,7 @@ impl Scan {
         &mut self,
         subject: &ObjectRef,
         trace: &Arc<GitTrace>,
+        inventory: &Inventory,
         runbooks: &Runbooks,
         now: Time,
     ) {
@@ -133,7 +135,7 @@ impl Scan {
                     .first()
                     .is_some_and(|cause| cause.id == incident.cause)
         });
-        Arc::make_mut(found).add_trace(trace.clone(), runbooks, now);
+        Arc::make_mut(found).add_trace(trace.clone(), inventory, runbooks, now);
         if let Some((incident, cause)) = incident.zip(found.first()) {
             trace.add_to_incident(incident, cause);
         }

@@ -1,6 +1,22 @@
 //! The source and the span of a trend.
 
-use crate::{domain::Time, text::age};
+use crate::{
+    domain::{Time, seconds_between},
+    text::age,
+};
+
+/// Seconds within which a kubelet measures each mounted volume again.
+const SAMPLE_SECS: i64 = 120;
+
+/// Returns ` (5m ago)` for a kubelet's sample that should have been followed by another, and else nothing.
+pub(crate) fn age_remark(at: Option<Time>, now: Time) -> String {
+    match at {
+        Some(at) if seconds_between(at, now) > SAMPLE_SECS => {
+            format!(" ({} ago)", age(Some(at), now))
+        }
+        _ => String::new(),
+    }
+}
 
 /// The samples that a trend rests on, with the time of the first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,6 +1,7 @@
 //! The data in volumes: its backups, whether it outlives its PVC, and the path to its storage.
 
 pub(crate) mod backup;
+pub(crate) mod expansion;
 pub(crate) mod guard;
 pub(crate) mod keeping;
 pub(crate) mod operators;

@@ -153,7 +153,7 @@ fn only_changed_alerts_make_a_scan_due() {
         apply(&mut app, Event::Tick(now));
         let jobs = std::mem::take(&mut app.outbox);
         apply(&mut app, Event::Scanned(Box::default(), Duration::ZERO));
-        matches!(&jobs[..], [Job::Scan { .. }, ..])
+        jobs.iter().any(|job| matches!(job, Job::Scan { .. }))
     };
     assert!(tick(Vec::new()));
     assert!(tick(vec![alert("A")]));

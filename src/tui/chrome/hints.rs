@@ -1,7 +1,7 @@
 //! The key hints of each screen, filtered to the keys that apply to the selected object.
 
 use crate::{
-    domain::{Kind, ObjectRef},
+    domain::{CheckoutState, Kind, ObjectRef},
     gate::operation::Operation,
     insight::{
         alerts::is_alert,
@@ -10,8 +10,8 @@ use crate::{
     tui::{
         alerts,
         app::{App, Screen},
-        assistant,
-        diagnosis::{affected, rescue::Rescue, state::Guide, steps},
+        assistant, checkout,
+        diagnosis::{affected, state::Guide, steps},
         fix, forwards,
         incidents::snooze,
         interactive::{self, state::Purpose},
@@ -36,9 +36,9 @@ pub(crate) fn hints(app: &App) -> Vec<Hint> {
         Some(Screen::Table(table)) => table.view != TableId::Findings,
         screen => screen.is_none(),
     };
-    if let Some(rescue) = is_list.then(|| Rescue::selected(app)).flatten() {
+    if is_list && let Some(label) = steps::fix_label(app) {
         hints.retain(|(act, _)| *act != Act::Fix);
-        hints.insert(0, (Act::Fix, rescue.label()));
+        hints.insert(0, (Act::Fix, label));
     }
     if let Some((_, label)) = hints.iter_mut().find(|(act, _)| *act == Act::Snooze)
         && snooze::is_at_loss(app)
@@ -55,6 +55,8 @@ fn applicable(app: &App) -> Vec<Hint> {
             .filter(|(act, _)| match act {
                 Act::Pane(_) => overview::shown_panes(app).len() == crate::tui::app::PANES.len(),
                 Act::History => app.is_live(),
+                Act::Pull => has_checkout(app, CheckoutState::is_behind),
+                Act::Push => has_checkout(app, |checkout| checkout.ahead > 0),
                 Act::Diagnose => overview::selected(app).is_some(),
                 Act::Snooze => {
                     app.is_live()
@@ -120,10 +122,7 @@ fn applicable(app: &App) -> Vec<Hint> {
             })
             .map(|hint| match hint {
                 (Act::Open, _) if steps::selected(app, guide).is_some() => (Act::Open, "run ▶"),
-                (Act::Fix, label) => (
-                    Act::Fix,
-                    Rescue::selected(app).map_or(label, |rescue| rescue.label()),
-                ),
+                (Act::Fix, label) => (Act::Fix, steps::fix_label(app).unwrap_or(label)),
                 other => other,
             })
             .collect(),
@@ -137,9 +136,7 @@ fn applicable(app: &App) -> Vec<Hint> {
         Some(Screen::Assistant(_)) => all
             .filter(|(act, _)| assistant::keys::applies(app, *act))
             .collect(),
-        Some(Screen::Fix(_)) => all
-            .filter(|(act, _)| fix::keys::applies(app, *act))
-            .collect(),
+        Some(Screen::Fix(_)) => fix::keys::hints(app, all),
         Some(Screen::Text(_)) if interactive::playbook::is_offered(app) => {
             std::iter::once((Act::Open, "run it for real"))
                 .chain(all)
@@ -152,6 +149,10 @@ fn applicable(app: &App) -> Vec<Hint> {
                 .collect()
         }
     }
+}
+
+fn has_checkout(app: &App, needs_key: fn(&CheckoutState) -> bool) -> bool {
+    checkout::update::can_change(app) && app.inventory.checkouts.iter().any(needs_key)
 }
 
 /// Returns a key as it is shown. The name of an arrow key would read as a word of its hint.
@@ -251,6 +252,8 @@ const OVERVIEW: &[Hint] = &[
     (Act::Open, "open"),
     (Act::Diagnose, "diagnose"),
     (Act::Fix, "fix"),
+    (Act::Pull, "pull"),
+    (Act::Push, "push"),
     (Act::Snooze, "snooze"),
     (Act::Command, "command"),
     (Act::NextPane, "next pane"),
@@ -418,10 +421,12 @@ const FINDING: &[Hint] = &[
 ];
 const FIX: &[Hint] = &[
     (Act::FixFetch, "pull the chart"),
+    (Act::Pull, "pull"),
+    (Act::FixPush, "commit and push"),
     (Act::FixCommit, "commit"),
     (Act::FixValue, "change value"),
     (Act::FixEdit, "editor"),
-    (Act::FixPush, "push"),
+    (Act::FixMessage, "message"),
     (Act::FixRefresh, "refresh"),
     (Act::FixSync, "sync"),
     (Act::Note, "PROGRESS.md"),

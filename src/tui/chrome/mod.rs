@@ -5,7 +5,7 @@ pub(super) mod empty_state;
 pub(super) mod footer;
 pub(super) mod header;
 pub(super) mod help;
-mod hints;
+pub(super) mod hints;
 mod paste;
 pub(super) mod picker;
 pub(super) mod state;

@@ -94,9 +94,19 @@ impl CausePane<'_> {
                 width,
             );
         }
-        if let Some((rescue, heading)) = Rescue::of(self.app, cause).zip(steps.first_mut()) {
+        let repair = guide
+            .diagnosis
+            .as_ref()
+            .and_then(|found| found.repair.as_ref());
+        let step = repair.and_then(|repair| repair.hold_up.step.as_ref());
+        let label = match (Rescue::of(self.app, cause), step) {
+            (Some(rescue), _) => Some(rescue.label()),
+            (None, Some(step)) if guide.cause == 0 => Some(step.label()),
+            (None, _) => None,
+        };
+        if let Some((label, heading)) = label.zip(steps.first_mut()) {
             let key = self.app.keys.key(Act::Fix);
-            *heading = rule(theme, &format!("Press {key} to {}", rescue.label()), width);
+            *heading = rule(theme, &format!("Press {key} to {label}"), width);
         }
         let down_to_fix = |count: usize| {
             let evidence = [quotes[..count].concat(), suspect.clone()].concat();

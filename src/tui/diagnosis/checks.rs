@@ -9,8 +9,8 @@ use crate::{
     domain::{CompactSort, counted},
     insight::{
         StageStatus,
-        diagnosis::{CheckResult, Diagnosis},
-        storage_path, stuck_path,
+        diagnosis::{CheckResult, Conclusion, Diagnosis},
+        storage_path,
     },
     text::{clean, fit, fit_name, width as cells, wrap, wrap_within},
     tui::{app::App, keymap::action::Act},
@@ -108,10 +108,10 @@ fn stage_style(app: &App, status: StageStatus) -> Style {
     }
 }
 
-/// Renders in one line where a stuck volume or Secret has stopped.
-pub(super) fn stuck_stages(app: &App, diagnosis: &Diagnosis) -> Option<Line<'static>> {
+/// Renders in one line where a repair, a stuck volume or a Secret has stopped.
+pub(crate) fn stuck_stages(app: &App, diagnosis: &Conclusion) -> Option<Line<'static>> {
     let mut spans = Vec::new();
-    for (name, status) in stuck_path(&app.inventory, diagnosis) {
+    for (name, status) in diagnosis.stages(&app.inventory) {
         let style = stage_style(app, status);
         let label = if status == StageStatus::Stuck {
             style

@@ -8,6 +8,7 @@ pub(super) mod evidence;
 mod healthy;
 mod parts;
 pub(super) mod preview;
+pub(super) mod repair;
 pub(super) mod rescue;
 pub(super) mod scan;
 pub(super) mod scan_state;

@@ -149,7 +149,6 @@ pub(crate) fn apply_scan(app: &mut App, mut scan: Scan, pause: Duration) {
     app.scans.running = false;
     app.scans.pause = pause;
     tracker::on_scan(app, &mut scan);
-    overview::pushes::request_subjects(app);
     for screen in &mut app.stack {
         if let Screen::Guide(guide) = screen {
             match scan.own_diagnosis(&guide.subject) {

@@ -3,6 +3,7 @@
 use ratatui::text::Line;
 
 use super::{
+    repair,
     rescue::Rescue,
     state::{Guide, commands},
 };
@@ -65,6 +66,11 @@ impl CheckRun {
 pub(crate) fn has_fix(app: &App, guide: &Guide) -> bool {
     guide.current().is_some_and(|cause| {
         Rescue::of(app, cause).is_some()
+            || guide.cause == 0
+                && guide
+                    .diagnosis
+                    .as_ref()
+                    .is_some_and(|found| found.repair.is_some())
             || guide
                 .file
                 .as_ref()
@@ -107,10 +113,20 @@ pub(crate) fn selected(app: &App, guide: &Guide) -> Option<Step> {
 }
 
 pub(crate) fn fix(app: &mut App) {
-    match Rescue::selected(app) {
-        Some(rescue) => rescue.begin(app),
+    if let Some(rescue) = Rescue::selected(app) {
+        return rescue.begin(app);
+    }
+    let step = repair::selected(app).map(|(step, application)| (step, application.clone()));
+    match step {
+        Some((step, application)) => repair::begin(app, step, &application),
         None => fix::update::open(app),
     }
+}
+
+/// Returns what the fix key does, unless it opens the fix screen.
+pub(crate) fn fix_label(app: &App) -> Option<&'static str> {
+    let rescue = Rescue::selected(app).map(|rescue| rescue.label());
+    rescue.or_else(|| Some(repair::selected(app)?.0.label()))
 }
 
 /// Returns whether the action is one for the steps.

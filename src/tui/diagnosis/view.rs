@@ -83,7 +83,10 @@ fn draw_faulty(
     (guide, diagnosis): (&Guide, &Diagnosis),
     offset: &mut usize,
 ) -> usize {
-    let stages = stuck_stages(app, diagnosis);
+    let stages = guide
+        .diagnosis
+        .as_ref()
+        .and_then(|found| stuck_stages(app, found));
     let height = Constraint::Length(1 + u16::from(stages.is_some()));
     let [head, area] = Layout::vertical([height, Constraint::Min(5)]).areas(area);
     let mut lines = vec![headline(app, guide, diagnosis, usize::from(head.width))];

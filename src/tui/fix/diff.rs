@@ -11,7 +11,7 @@ use crate::{
 const GUTTER: usize = 8;
 
 /// Renders the diff for `room` cells. Long lines are wrapped, so that nothing is committed unseen.
-pub(super) fn lines(theme: &Theme, diff: &str, room: usize) -> Vec<Line<'static>> {
+pub(crate) fn lines(theme: &Theme, diff: &str, room: usize) -> Vec<Line<'static>> {
     let mut out = Vec::new();
     // the next line numbers before and after the patch; `None` in the header of a file
     let mut numbers: Option<(usize, usize)> = None;

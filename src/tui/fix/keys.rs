@@ -2,21 +2,18 @@
 
 use super::{
     protocol::{FixJob, Problem},
-    state::{Fix, Rollout, Work},
-    update::{shown, start},
+    state::{Fix, Work},
+    update::{reload, shown, start},
     value,
 };
 use crate::{
-    gate::{
-        git::{GitChange, GitGate, PreparedFix},
-        operation::{AppOperation, Operation},
-    },
+    domain::{CheckoutState, ObjectRef},
+    gate::git::{GitChange, PreparedFix},
     gitops::ManifestFile,
+    insight::repair::RepairStep,
     tui::{
-        app::App,
-        edit,
-        keymap::action::Act,
-        modal::{argocd_forms::open_sync, start::request_action, state::ActionRequest},
+        app::App, checkout, chrome::hints::Hint, diagnosis::repair, edit, keymap::action::Act,
+        modal::argocd_forms::open_sync,
     },
 };
 
@@ -28,25 +25,83 @@ fn obstacle(fix: &Fix, act: Act) -> Option<&'static str> {
     if act == Act::FixFetch {
         return fix.lacks_chart.is_none().then_some("no chart is missing");
     }
-    let Some(prepared) = &fix.prepared else {
+    let is_for_commit = matches!(act, Act::FixPush | Act::FixRefresh | Act::FixSync);
+    if fix.prepared.is_none() && !(is_for_commit && fix.followed.is_some()) {
         let opens_file = act == Act::FixEdit && file_to_edit(fix).is_some();
         return (!opens_file).then_some("there is no patch");
-    };
-    let changes_patch = matches!(act, Act::FixValue | Act::FixEdit | Act::FixCommit);
+    }
+    let changes_patch = matches!(
+        act,
+        Act::FixValue | Act::FixEdit | Act::FixMessage | Act::FixCommit
+    );
     let is_for_app = matches!(act, Act::FixRefresh | Act::FixSync);
+    let has_value = || {
+        fix.prepared
+            .as_ref()
+            .is_some_and(|prepared| prepared.proposal.value().is_some())
+    };
     Some(match act {
         Act::Copy => return None,
         _ if fix.busy.is_some() => "wait for the step in progress",
-        _ if changes_patch && fix.commit.is_some() => "the fix is already committed",
-        Act::FixValue if prepared.proposal.value().is_none() => "this fix has no single value",
-        Act::FixCommit if fix.is_blocked() => "the patch is blocked",
-        Act::FixPush if fix.commit.is_none() => "commit the fix first",
-        Act::FixPush if fix.push.is_some() => "the fix is already pushed",
-        _ if is_for_app && prepared.app.is_none() => "no Argo CD app manages it",
-        Act::FixRefresh | Act::FixSync if fix.push.is_none() => "push the fix first",
-        _ if is_for_app && fix.rollout == Rollout::Synced => "the fix is already synced",
+        _ if changes_patch && fix.is_committed() => "the fix is already committed",
+        Act::FixValue if !has_value() => "this fix has no single value",
+        Act::FixCommit | Act::FixPush if fix.is_blocked() => "the patch is blocked",
+        Act::FixPush if fix.is_pushed() => "the fix is already pushed",
+        _ if is_for_app && fix.application().is_none() => "no Argo CD app manages it",
+        _ if is_for_app && !fix.is_pushed() => "push the fix first",
+        _ if is_for_app && fix.is_synced() => "the fix is already synced",
         _ => return None,
     })
+}
+
+/// What Enter does on the fix screen.
+pub(crate) enum NextStep {
+    Repair(RepairStep, ObjectRef),
+    /// Looks for a patch again, because the commit has not helped.
+    AnotherFix,
+}
+
+impl NextStep {
+    pub(crate) const fn label(&self) -> &'static str {
+        match self {
+            Self::Repair(step, _) => step.label(),
+            Self::AnotherFix => "look for another fix",
+        }
+    }
+
+    pub(super) fn describe(&self) -> String {
+        match self {
+            Self::Repair(step, _) => step.describe(),
+            Self::AnotherFix => "Look for another fix".into(),
+        }
+    }
+}
+
+/// Returns the step that is left of the fix on the screen.
+pub(crate) fn next_step(app: &App) -> Option<NextStep> {
+    let (_, fix) = shown(app)?;
+    next_step_of(app, fix)
+}
+
+pub(super) fn next_step_of(app: &App, fix: &Fix) -> Option<NextStep> {
+    let progress = fix.progress.as_ref()?;
+    let works = fix.is_synced() && (fix.is_recovering || fix.incident.is_none());
+    if fix.busy.is_some() || fix.is_resolved || works || app.glass.seal().is_some() {
+        return None;
+    }
+    match &progress.hold_up.step {
+        Some(step) => Some(NextStep::Repair(step.clone(), progress.fix.app.clone())),
+        None => fix.has_failed().then_some(NextStep::AnotherFix),
+    }
+}
+
+pub(crate) fn take_next_step(app: &mut App) {
+    match next_step(app) {
+        Some(NextStep::Repair(RepairStep::Push, _)) => perform(app, Act::FixPush),
+        Some(NextStep::Repair(step, application)) => repair::begin(app, step, &application),
+        Some(NextStep::AnotherFix) => reload(app),
+        None => {}
+    }
 }
 
 /// Returns the file of the checkout that the editor opens. A proposed patch is edited in a copy instead.
@@ -63,14 +118,35 @@ fn file_to_edit(fix: &Fix) -> Option<ManifestFile> {
     }
 }
 
+/// Returns those of the screen's hints that apply, after that for the step that is left.
+pub(crate) fn hints(app: &App, all: impl Iterator<Item = Hint>) -> Vec<Hint> {
+    let next = next_step(app).map(|step| (Act::Open, step.label()));
+    let is_committed = shown(app).is_some_and(|(_, fix)| fix.is_committed());
+    let others = all.filter(|(act, _)| applies(app, *act) && (*act != Act::Open || next.is_none()));
+    let others = others.map(|hint| match hint {
+        (Act::FixPush, _) if is_committed => (Act::FixPush, "push"),
+        other => other,
+    });
+    next.into_iter().chain(others).collect()
+}
+
 /// Whether the hint for a key is shown.
-pub(crate) fn applies(app: &App, act: Act) -> bool {
+fn applies(app: &App, act: Act) -> bool {
     let Some((id, fix)) = shown(app) else {
         return false;
     };
     match act {
         Act::Note => app.has_progress_log && app.notes.offers(id),
-        Act::FixCommit if app.glass.seal().is_some() => false,
+        Act::FixCommit | Act::FixPush | Act::FixMessage if app.glass.seal().is_some() => false,
+        // Without a fetch, nothing shows that the remote has the commit that is missed.
+        Act::Pull => {
+            let is_behind = app.inventory.checkouts.iter().any(CheckoutState::is_behind);
+            let is_stuck = fix.error.is_some() && fix.options.is_empty() || fix.is_blocked();
+            checkout::update::can_change(app)
+                && fix.busy.is_none()
+                && !fix.is_pushed()
+                && (is_behind || is_stuck)
+        }
         act => obstacle(fix, act).is_none(),
     }
 }
@@ -96,28 +172,30 @@ pub(crate) fn perform(app: &mut App, act: Act) {
     {
         return edit::update::open(app, file);
     }
-    let (Some(prepared), Some(proposal)) =
-        (fix.prepared.clone().map(Box::new), fix.proposal.clone())
-    else {
-        return;
+    let application = fix.application().cloned();
+    let push = if fix.is_committed() {
+        GitChange::Push
+    } else {
+        GitChange::CommitAndPush
     };
-    let applications = Vec::from_iter(prepared.app.clone());
-    match act {
-        Act::FixValue => value::open(app, id, proposal),
-        Act::FixEdit => start(
-            app,
-            id,
-            Work::Editing,
-            FixJob::Edit(Box::new(app.inventory.clone()), prepared),
-        ),
-        Act::FixCommit => plan(app, id, GitChange::Commit, prepared),
-        Act::FixPush => plan(app, id, GitChange::Push, prepared),
-        Act::FixSync => open_sync(app, applications, false),
-        Act::FixRefresh => {
-            request_action(
-                app,
-                ActionRequest::new(Operation::App(AppOperation::Refresh), applications),
-            );
+    let patch = fix.prepared.clone().map(Box::new).zip(fix.proposal.clone());
+    match (act, patch, application) {
+        (Act::FixValue, Some((_, proposal)), _) => value::open(app, id, proposal),
+        (Act::FixEdit, Some((prepared, _)), _) => {
+            let job = FixJob::Edit(Box::new(app.inventory.clone()), prepared);
+            start(app, id, Work::Editing, job);
+        }
+        (Act::FixMessage, Some((prepared, _)), _) => {
+            start(app, id, Work::Editing, FixJob::EditMessage(prepared))
+        }
+        (Act::FixCommit, Some((prepared, _)), _) => plan(app, id, GitChange::Commit, prepared),
+        (Act::FixPush, Some((prepared, _)), _) => plan(app, id, push, prepared),
+        (Act::FixPush, None, Some(application)) => {
+            repair::begin(app, RepairStep::Push, &application)
+        }
+        (Act::FixSync, _, Some(application)) => open_sync(app, vec![application], false),
+        (Act::FixRefresh, _, Some(application)) => {
+            repair::begin(app, RepairStep::Refresh(application.clone()), &application)
         }
         _ => {}
     }
@@ -147,11 +225,7 @@ fn plan(app: &mut App, id: u64, change: GitChange, prepared: Box<PreparedFix>) {
     if let Some(reason) = app.glass.seal() {
         return app.notify(reason.to_string());
     }
-    let gate = GitGate {
-        context: app.inventory.identity.context.to_string(),
-        read_only: None,
-        rules: app.rules.clone(),
-    };
+    let gate = checkout::update::gate(app);
     let inventory = Box::new(app.inventory.clone());
     let job = FixJob::Plan(gate, change, prepared, inventory, app.now);
     start(app, id, Work::Planning, job);

@@ -2,7 +2,7 @@
 //! of the problem.
 
 pub(super) mod checkout;
-mod diff;
+pub(super) mod diff;
 pub(super) mod keys;
 pub(super) mod lookup;
 pub(super) mod protocol;

@@ -12,7 +12,7 @@ use crate::{
         git::{GitChange, GitGate, GitOutcome, GitPlan, PreparedFix},
     },
     gitops::{Location, ManifestFile},
-    insight::{diagnosis::Conclusion, policy::Finding, revisions::Undo},
+    insight::{diagnosis::Conclusion, policy::Finding, repair::FixCommit, revisions::Undo},
     inventory::Inventory,
 };
 
@@ -102,6 +102,8 @@ pub(crate) enum FixJob {
     StoreCheckout(Box<Inventory>, Box<CheckoutQuestion>),
     /// Open the patched file in the user's editor.
     Edit(Box<Inventory>, Box<PreparedFix>),
+    /// Open the commit message in the user's editor.
+    EditMessage(Box<PreparedFix>),
     Plan(GitGate, GitChange, Box<PreparedFix>, Box<Inventory>, Time),
     /// Make a confirmed change in the name of a user.
     Execute(Box<Authorized<GitPlan>>, String),
@@ -115,6 +117,8 @@ pub(crate) struct FixReply {
 
 pub(crate) enum FixResult {
     Prepared(Box<PreparedFix>),
+    /// Git has a fix already.
+    Committed(Box<FixCommit>),
     /// These edits have no patch, for this reason, until a Helm chart is pulled.
     LacksChart(Box<Proposal>, String),
     /// There is no patch until the user names a checkout.

@@ -5,7 +5,10 @@ use crate::{
     domain::{ObjectRef, edit::Proposal},
     gate::git::PreparedFix,
     gitops::Location,
-    insight::incidents::Incident,
+    insight::{
+        incidents::Incident,
+        repair::{FixCommit, RepairProgress, RepairStage},
+    },
 };
 
 /// A fix, from its proposal to the end of the problem.
@@ -33,7 +36,12 @@ pub(crate) struct Fix {
     pub(super) push: Option<Commit>,
     /// Why the glass was broken for the push.
     pub(super) reason: String,
-    pub(super) rollout: Rollout,
+    /// The commit on its way to the cluster, whoever has made it. There is none without an Application.
+    pub(super) followed: Option<FixCommit>,
+    /// How far that commit has come.
+    pub(super) progress: Option<RepairProgress>,
+    /// Whether the scans no longer find its incident, which has yet to end.
+    pub(super) is_recovering: bool,
     pub(super) is_resolved: bool,
     /// Scroll offset, in lines.
     pub offset: usize,
@@ -68,22 +76,6 @@ impl Work {
     }
 }
 
-/// How far Argo CD has got with a pushed commit.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Rollout {
-    /// The Application is not in the inventory.
-    Unknown,
-    /// It was last compared with this other revision.
-    Unseen(String),
-    OutOfSync {
-        automated: bool,
-    },
-    Syncing,
-    Synced,
-    /// The sync or the comparison failed with this message.
-    Failed(String),
-}
-
 impl Fix {
     pub(super) const fn new(title: String, problem: Problem, incident: Option<Incident>) -> Self {
         Self {
@@ -101,7 +93,9 @@ impl Fix {
             commit: None,
             push: None,
             reason: String::new(),
-            rollout: Rollout::Unknown,
+            followed: None,
+            progress: None,
+            is_recovering: false,
             is_resolved: false,
             offset: 0,
         }
@@ -117,12 +111,43 @@ impl Fix {
 
     /// Returns the Application that deploys the changed files.
     pub(super) fn application(&self) -> Option<&ObjectRef> {
-        self.prepared.as_ref()?.app.as_ref()
+        let followed = self.followed.as_ref().map(|commit| &commit.app);
+        followed.or_else(|| self.prepared.as_ref()?.app.as_ref())
     }
 
     /// Returns the ID of the pushed commit.
     pub(super) fn pushed(&self) -> Option<&str> {
         self.push.as_ref().map(|push| &*push.id)
+    }
+
+    pub(super) fn is_committed(&self) -> bool {
+        self.commit.is_some() || self.followed.is_some()
+    }
+
+    /// Whether the remote has its commit, also by a push from a shell.
+    pub(super) fn is_pushed(&self) -> bool {
+        self.push.is_some()
+            || self
+                .followed
+                .as_ref()
+                .is_some_and(|commit| commit.is_pushed)
+    }
+
+    pub(super) fn is_synced(&self) -> bool {
+        self.progress
+            .as_ref()
+            .is_some_and(|progress| progress.stage == RepairStage::Works)
+    }
+
+    /// Whether its commit has not helped, so that it takes another.
+    pub(super) fn has_failed(&self) -> bool {
+        self.incident.is_some()
+            && !self.is_resolved
+            && !self.is_recovering
+            && self
+                .progress
+                .as_ref()
+                .is_some_and(|progress| !progress.is_under_way())
     }
 
     pub(super) fn is_blocked(&self) -> bool {
@@ -135,9 +160,10 @@ impl Fix {
         matches!(self.busy, Some(Work::Committing | Work::Pushing))
     }
 
-    /// Whether it has changed the checkout, and the change has not reached the cluster yet.
+    /// Whether it has changed the checkout, and what comes of that has yet to show.
     pub(super) fn is_under_way(&self) -> bool {
-        let is_deployed = self.is_resolved || self.rollout == Rollout::Synced;
-        self.is_writing() || self.commit.is_some() && !is_deployed
+        let is_over =
+            self.is_resolved || self.has_failed() || self.is_synced() && self.incident.is_none();
+        self.is_writing() || self.commit.is_some() && !is_over
     }
 }

@@ -1,12 +1,11 @@
 //! The steps from the patch to the end of the problem, each with what has been observed.
 
-use super::{
-    protocol::Problem,
-    state::{Fix, Rollout},
-};
+use super::{protocol::Problem, state::Fix};
 use crate::{
     domain::{edit::Proposal, short_revision},
-    tui::{app::App, keymap::action::Act},
+    insight::repair::{FixCommit, HoldUp, RepairStage},
+    mask::Masked,
+    tui::{app::App, incidents::tracker, keymap::action::Act},
 };
 
 /// The state of a step.
@@ -26,84 +25,104 @@ pub(super) struct FixStep {
     pub text: String,
 }
 
-/// Returns the commit, the push, the sync and the problem.
+/// Returns the stages: commit, push, sync, and works.
 pub(super) fn steps(app: &App, fix: &Fix) -> [FixStep; 4] {
-    let problem_name = match fix.problem {
-        Problem::Cause(..)
-        | Problem::Values(..)
-        | Problem::Suggested(_)
-        | Problem::Undo(_)
-        | Problem::Edited(..) => "Incident",
-        Problem::Finding(_) | Problem::DeletingClass(_) => "Finding",
-    };
     [
         ("Commit", commit(app, fix)),
         ("Push", push(app, fix)),
-        ("Sync", sync(app, fix)),
-        (problem_name, problem(fix)),
+        ("Sync", sync(fix)),
+        ("Works", works(app, fix)),
     ]
     .map(|(name, (mark, text))| FixStep { name, mark, text })
 }
 
 fn commit(app: &App, fix: &Fix) -> (Mark, String) {
-    match (&fix.commit, app.glass.seal()) {
-        (Some(commit), _) => (Mark::Done, commit.outcome.clone()),
-        (None, Some(reason)) => (Mark::Later, reason.to_string()),
-        (None, None) if fix.is_blocked() => (Mark::Failed, "the patch is blocked".into()),
-        (None, None) => {
-            let key = app.keys.key(Act::FixCommit);
-            let text = format!("nothing is written yet: {key} commits");
-            (Mark::Waiting, text)
+    let subject = |id| {
+        app.inventory
+            .checkouts
+            .iter()
+            .find_map(|checkout| checkout.subject_of(id))
+    };
+    match (&fix.commit, &fix.followed, app.glass.seal()) {
+        (Some(commit), ..) => (Mark::Done, commit.outcome.clone()),
+        (_, Some(FixCommit { id, .. }), _) => {
+            let subject = Masked::message(subject(id).unwrap_or_default());
+            (Mark::Done, format!("{} {}", short_revision(id), &*subject))
+        }
+        (.., Some(reason)) => (Mark::Later, reason.to_string()),
+        _ if fix.is_blocked() => (Mark::Failed, "the patch is blocked".into()),
+        _ => {
+            let state = match fix.problem {
+                Problem::Edited(..) => "the file is changed, but not committed",
+                _ => "nothing is written yet",
+            };
+            (
+                Mark::Waiting,
+                format!("{state}: {} commits", app.keys.key(Act::FixCommit)),
+            )
         }
     }
 }
 
 fn push(app: &App, fix: &Fix) -> (Mark, String) {
-    match (&fix.commit, &fix.push) {
-        (_, Some(push)) => (Mark::Done, push.outcome.clone()),
-        (Some(_), None) => {
-            let key = app.keys.key(Act::FixPush);
-            let text = format!("the commit is only in the checkout: {key} pushes");
-            (Mark::Waiting, text)
+    let key = app.keys.key(Act::FixPush);
+    match &fix.push {
+        Some(push) => (Mark::Done, push.outcome.clone()),
+        None if fix.is_pushed() => (Mark::Done, "the remote has it".into()),
+        None if fix.is_committed() => (
+            Mark::Waiting,
+            format!("the commit is only in the checkout: {key} pushes"),
+        ),
+        None if app.glass.seal().is_some() || fix.is_blocked() => {
+            (Mark::Later, "after the commit".into())
         }
-        (None, None) => (Mark::Later, "confirmed separately".into()),
+        None => (
+            Mark::Later,
+            format!("{key} commits and pushes, with one confirmation"),
+        ),
     }
 }
 
-fn sync(app: &App, fix: &Fix) -> (Mark, String) {
+fn held_up(hold_up: &HoldUp) -> (Mark, String) {
+    let mark = if hold_up.has_failed {
+        Mark::Failed
+    } else {
+        Mark::Waiting
+    };
+    (mark, hold_up.reason.clone())
+}
+
+fn sync(fix: &Fix) -> (Mark, String) {
     let Some(application) = fix.application() else {
         let text = "no Argo CD app manages it: apply the manifest yourself";
         return (Mark::Unknown, text.into());
     };
     let name = format!("Argo CD app {}", application.key.name);
-    let Some(commit) = fix.pushed().map(short_revision) else {
-        return (Mark::Later, name);
+    match fix
+        .progress
+        .as_ref()
+        .map(|progress| (progress.stage, progress))
+    {
+        None | Some((RepairStage::Push, _)) => (Mark::Later, name),
+        Some((RepairStage::Sync, progress)) => held_up(&progress.hold_up),
+        Some((RepairStage::Works, progress)) => (
+            Mark::Done,
+            format!("{name} synced {}", short_revision(&progress.fix.id)),
+        ),
+    }
+}
+
+fn works(app: &App, fix: &Fix) -> (Mark, String) {
+    let (Some(progress), Some(incident)) = (&fix.progress, &fix.incident) else {
+        return problem(fix);
     };
-    let refresh = app.keys.key(Act::FixRefresh);
-    let sync = app.keys.key(Act::FixSync);
-    let (mark, state) = match &fix.rollout {
-        Rollout::Unknown => (Mark::Unknown, "cannot be read".into()),
-        Rollout::Unseen(revision) if revision.is_empty() => (
-            Mark::Waiting,
-            format!("has not compared {commit}: {refresh} refreshes"),
-        ),
-        Rollout::Unseen(revision) => (
-            Mark::Waiting,
-            format!("is at {revision}, not {commit}: {refresh} refreshes"),
-        ),
-        Rollout::OutOfSync { automated: true } => (
-            Mark::Waiting,
-            format!("is OutOfSync at {commit}; auto-sync is on"),
-        ),
-        Rollout::OutOfSync { automated: false } => (
-            Mark::Waiting,
-            format!("is OutOfSync at {commit}: {sync} syncs"),
-        ),
-        Rollout::Syncing => (Mark::Waiting, format!("is syncing {commit}")),
-        Rollout::Synced => (Mark::Done, format!("synced {commit}")),
-        Rollout::Failed(message) => (Mark::Failed, format!("reports: {message}")),
-    };
-    (mark, format!("{name} {state}"))
+    if fix.is_resolved || !fix.is_synced() {
+        return problem(fix);
+    }
+    match tracker::absence(incident, app) {
+        Some(state) => (Mark::Waiting, state.into()),
+        None => held_up(&progress.hold_up),
+    }
 }
 
 fn problem(fix: &Fix) -> (Mark, String) {
@@ -124,7 +143,7 @@ fn problem(fix: &Fix) -> (Mark, String) {
         | Problem::Edited(..)
             if fix.is_resolved =>
         {
-            (Mark::Done, "resolved")
+            (Mark::Done, "the incident is resolved")
         }
         Problem::DeletingClass(_) if fix.is_resolved => (Mark::Done, "a class keeps new volumes"),
         Problem::Finding(_) if fix.is_resolved => {
@@ -138,8 +157,10 @@ fn problem(fix: &Fix) -> (Mark, String) {
                 "the class has yet to be created again: its menu has that action",
             )
         }
-        _ if fix.pushed().is_some() => (Mark::Waiting, "not resolved yet; watching"),
-        _ => (Mark::Later, "open"),
+        _ if fix.is_pushed() && (fix.is_synced() || fix.followed.is_none()) => {
+            (Mark::Waiting, "not resolved yet; watching")
+        }
+        _ => (Mark::Later, "not yet"),
     };
     (mark, text.into())
 }
@@ -147,9 +168,10 @@ fn problem(fix: &Fix) -> (Mark, String) {
 /// Returns the result of a pushed fix for PROGRESS.md. It names only what has been observed.
 pub(super) fn result(fix: &Fix) -> Option<String> {
     let location = &fix.prepared.as_ref()?.patch.location;
-    let synced = match fix.rollout {
-        Rollout::Synced => "synced by Argo CD",
-        _ => "sync not seen",
+    let synced = if fix.is_synced() {
+        "synced by Argo CD"
+    } else {
+        "sync not seen"
     };
     let resolved = match (&fix.problem, fix.is_resolved) {
         (

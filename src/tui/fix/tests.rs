@@ -5,15 +5,10 @@ use std::{collections::BTreeMap, path::Path, time::Duration};
 use crossterm::event::KeyCode;
 use ratatui::{Terminal, backend::TestBackend};
 
-use super::{
-    protocol::{FixJob, FixReply, FixRequest, FixResult},
-    state::Rollout,
-    watch::rollout,
-};
+use super::protocol::{FixJob, FixReply, FixRequest, FixResult};
 use crate::{
     domain::{
-        App as Application, Freshness, Kind, ObjectRef, Operation, Phase, Profile, SyncStatus,
-        Time,
+        Freshness, Kind, ObjectRef, Profile, Time,
         edit::{EditOp, FieldEdit, FieldPath, Proposal},
     },
     gate::{
@@ -85,6 +80,7 @@ fn prepared() -> PreparedFix {
     let container = FieldPath::of(&["spec", "template", "spec", "containers"]).item("name", "app");
     PreparedFix {
         is_edited: false,
+        message: None,
         proposal: Proposal {
             object: deployment(),
             summary: "Raise the memory limit of sonarr to 1Gi".into(),
@@ -102,6 +98,8 @@ fn prepared() -> PreparedFix {
             explains_recreation: false,
             fallbacks: Vec::new(),
             drops: Vec::new(),
+            risks: Vec::new(),
+            is_guess: false,
             is_chosen: false,
         },
         patch: Patch {
@@ -315,58 +313,22 @@ async fn committed_fix_is_resumed_and_nothing_is_claimed_before_it_is_seen() {
     type_in(&mut app, "f");
     assert!(app.outbox.is_empty());
     assert_shows(&mut app, "the commit is only in the checkout");
+    app.fixes.get_mut(&id).unwrap().busy = Some(super::state::Work::Pushing);
     reply(&mut app, id, done("pushed 3f2c1ab to origin/main"));
     assert_shows(&mut app, "Argo CD app media cannot be read");
     scanned(&mut app, false);
     tick(&mut app, 2);
-    assert_shows(&mut app, "not resolved yet");
+    assert_shows(&mut app, "Works      · not yet");
     // What is not read is not resolved.
     tick(&mut app, 20);
-    assert_shows(&mut app, "not resolved yet");
+    assert_shows(&mut app, "Works      · not yet");
     for kind in Kind::ALL.iter().filter(|kind| **kind != Kind::App) {
         app.inventory
             .apply(Update::Freshness(*kind, Freshness::Live(app.now)));
     }
     tick(&mut app, 40);
     tick(&mut app, 41);
-    assert_shows(&mut app, "Incident   ● resolved");
+    assert_shows(&mut app, "Works      ● the incident is resolved");
     type_in(&mut app, "W");
     assert_shows(&mut app, "sync not seen");
-}
-
-#[test]
-fn sync_counts_only_at_the_pushed_commit() {
-    let state = |revision: &str, sync, phase: Option<Phase>| {
-        let operation = phase.map(|phase| Operation {
-            phase,
-            revision: COMMIT.into(),
-            message: "denied".into(),
-            ..Operation::default()
-        });
-        let application = Application {
-            revision: revision.into(),
-            sync,
-            operation,
-            ..Application::default()
-        };
-        rollout(&application, COMMIT)
-    };
-    let synced = SyncStatus::Synced;
-    let differs = SyncStatus::OutOfSync;
-    let manual = Rollout::OutOfSync { automated: false };
-    assert_eq!(state("abc", synced, None), Rollout::Unseen("abc".into()));
-    assert_eq!(state(COMMIT, differs, None), manual);
-    assert_eq!(state(COMMIT, differs, Some(Phase::Succeeded)), manual);
-    assert_eq!(
-        state(COMMIT, synced, Some(Phase::Running)),
-        Rollout::Syncing
-    );
-    assert_eq!(
-        state(COMMIT, differs, Some(Phase::Failed)),
-        Rollout::Failed("denied".into())
-    );
-    assert_eq!(
-        state(&format!("1.2.3,{COMMIT}"), synced, None),
-        Rollout::Synced
-    );
 }

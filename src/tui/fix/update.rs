@@ -3,11 +3,11 @@
 use super::{
     checkout, lookup,
     protocol::{FixJob, FixReply, FixRequest, FixResult, Problem},
-    state::{Commit, Fix, Rollout, Work},
+    state::{Commit, Fix, Work},
     steps, watch,
 };
 use crate::{
-    domain::{Kind, ObjectRef, edit::Proposal},
+    domain::{Kind, ObjectRef, edit::Proposal, short_revision},
     gate::{
         self, Authorized, Outcome,
         git::{GitChange, GitOutcome, GitPlan},
@@ -107,14 +107,8 @@ pub(super) fn under_way(app: &App, fix: &Fix) -> Option<u64> {
 /// Shows a new fix and requests its patch. Returns its ID.
 pub(super) fn begin(app: &mut App, fix: Fix) -> u64 {
     let id = app.next_id();
-    let job = FixJob::Propose(
-        Box::new(app.inventory.clone()),
-        fix.problem.clone(),
-        app.now,
-    );
-    app.fixes.insert(id, fix);
     app.stack.push(Screen::Fix(id));
-    start(app, id, Work::Preparing, job);
+    propose(app, id, fix);
     id
 }
 
@@ -196,7 +190,7 @@ pub(crate) fn execute(app: &mut App, id: u64, confirmed: Authorized<GitPlan>) {
         fix.reason = app.glass.reason_for(&identity.context, app.now).into();
     }
     let work = match change {
-        GitChange::Push => Work::Pushing,
+        GitChange::Push | GitChange::CommitAndPush => Work::Pushing,
         _ => Work::Committing,
     };
     start(app, id, work, job);
@@ -255,45 +249,116 @@ pub(crate) fn on_reply(app: &mut App, FixReply { id, result }: FixReply) {
             (fix.error, fix.options, fix.place) = (Some(reason), options, place);
         }
         Ok(FixResult::Planned(_) | FixResult::Located(_)) => {}
-        Ok(FixResult::Executed(Ok(GitOutcome {
-            outcome: Outcome::Done(outcome),
-            commit: Some(commit),
-        }))) => {
-            let commit = Some(Commit {
-                id: commit,
-                outcome,
-            });
-            if work == Some(Work::Committing) {
-                fix.commit = commit;
-            } else if let Some(prepared) = &fix.prepared {
-                fix.push = commit;
-                app.notes
-                    .begin_task(id, &prepared.proposal.summary, &fix.reason);
-                let proposal = &prepared.proposal;
-                let class = proposal.recreates_class().then(|| proposal.object.clone());
-                observe(app);
-                if is_shown
-                    && app.modal.is_none()
-                    && let Some(class) = class
-                {
-                    operation::begin(app, Operation::RECREATE_CLASS, &[class]);
-                }
-            }
+        Ok(FixResult::Committed(commit)) => {
+            fix.followed = Some(*commit);
+            observe(app);
         }
-        Ok(FixResult::Executed(Ok(other))) => fix.error = Some(other.outcome.describe()),
+        Ok(FixResult::Executed(Ok(executed))) => on_executed(app, id, work, executed),
     }
+}
+
+/// Applies the outcome of a commit, a push, or both.
+fn on_executed(
+    app: &mut App,
+    id: u64,
+    work: Option<Work>,
+    GitOutcome { outcome, commit }: GitOutcome,
+) {
+    app.checkout_watch.expire();
+    let is_shown = shown(app).is_some_and(|(shown, _)| shown == id);
+    let followed = app.fixes.get(&id).zip(commit.as_ref());
+    let followed = followed.and_then(|(fix, commit)| watch::own_commit(fix, commit, app));
+    let Some(fix) = app.fixes.get_mut(&id) else {
+        return;
+    };
+    let done = match outcome {
+        Outcome::Done(text) => Some(text),
+        other => {
+            fix.error = Some(other.describe());
+            None
+        }
+    };
+    let Some(commit) = commit else { return };
+    let has_pushed = work == Some(Work::Pushing);
+    if fix.commit.is_none() {
+        let outcome = match &done {
+            Some(text) if !has_pushed => text.clone(),
+            _ => format!("committed {}", short_revision(&commit)),
+        };
+        fix.commit = Some(Commit {
+            id: commit.clone(),
+            outcome,
+        });
+        fix.followed = followed;
+    }
+    let mut class = None;
+    if has_pushed && let Some((outcome, prepared)) = done.zip(fix.prepared.as_ref()) {
+        fix.push = Some(Commit {
+            id: commit,
+            outcome,
+        });
+        let proposal = &prepared.proposal;
+        app.notes.begin_task(id, &proposal.summary, &fix.reason);
+        class = proposal.recreates_class().then(|| proposal.object.clone());
+    }
+    observe(app);
+    if is_shown
+        && app.modal.is_none()
+        && let Some(class) = class
+    {
+        operation::begin(app, Operation::RECREATE_CLASS, &[class]);
+    }
+}
+
+/// Looks for the patch of the fix on the screen again, unless it has made a commit or has the user's edits.
+pub(crate) fn on_pulled(app: &mut App) {
+    let is_edited = |fix: &Fix| {
+        fix.prepared
+            .as_ref()
+            .is_some_and(|prepared| prepared.is_edited)
+    };
+    if shown(app)
+        .is_some_and(|(_, fix)| fix.commit.is_none() && fix.busy.is_none() && !is_edited(fix))
+    {
+        reload(app);
+    }
+}
+
+/// Starts the fix on the screen again, from the latest diagnosis.
+pub(super) fn reload(app: &mut App) {
+    let Some((id, fix)) = shown(app) else { return };
+    let latest = || {
+        let (Problem::Cause(_, 0), Some(incident)) = (&fix.problem, &fix.incident) else {
+            return None;
+        };
+        let subject = &tracker::successor(incident, app)?.subject;
+        of_cause(app, app.scans.found.as_ref()?.diagnoses.get(subject)?, 0)
+    };
+    let fresh = latest()
+        .unwrap_or_else(|| Fix::new(fix.title.clone(), fix.problem.clone(), fix.incident.clone()));
+    propose(app, id, fresh);
+}
+
+fn propose(app: &mut App, id: u64, fix: Fix) {
+    let job = FixJob::Propose(
+        Box::new(app.inventory.clone()),
+        fix.problem.clone(),
+        app.now,
+    );
+    app.fixes.insert(id, fix);
+    start(app, id, Work::Preparing, job);
 }
 
 /// Follows the fixes, and discards those that are neither open nor have anything left to observe.
 pub(crate) fn observe(app: &mut App) {
     for (id, mut fix) in std::mem::take(&mut app.fixes) {
-        let was_synced = fix.rollout == Rollout::Synced;
+        let was_synced = fix.is_synced();
         let was_resolved = fix.is_resolved;
         watch::observe(&mut fix, app);
-        if fix.rollout == Rollout::Synced
-            && !was_synced
-            && matches!(fix.problem, Problem::Finding(_))
-        {
+        if let Some((incident, commit)) = fix.incident.as_ref().zip(fix.followed.as_ref()) {
+            tracker::on_fix(app, incident, commit);
+        }
+        if fix.is_synced() && !was_synced && matches!(fix.problem, Problem::Finding(_)) {
             policy::recheck(app);
         }
         if let Some(result) = steps::result(&fix) {

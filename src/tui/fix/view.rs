@@ -10,10 +10,12 @@ use ratatui::{
 
 use super::{
     diff,
+    keys::next_step_of,
     state::Fix,
     steps::{Mark, steps},
 };
 use crate::{
+    domain::short_revision,
     gate::git::PreparedFix,
     text::clean,
     tui::{
@@ -37,10 +39,13 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &mut App, id: u64) {
         0 => 0,
         lines => u16::try_from(lines + 2).unwrap_or(u16::MAX),
     };
-    let heights = [
-        Constraint::Min(3),
-        Constraint::Length(height.min(area.height / 2)),
-    ];
+    // Once the patch is committed, what is left to do matters more.
+    let most = if fix.is_committed() {
+        area.height.saturating_sub(4)
+    } else {
+        area.height / 2
+    };
+    let heights = [Constraint::Min(3), Constraint::Length(height.min(most))];
     let [above, below] = Layout::vertical(heights).areas(area);
     if !progress.is_empty() {
         let inner = panel(frame, below, &app.theme, "Steps", "", false);
@@ -139,8 +144,16 @@ fn without_patch(app: &App, fix: &Fix, room: usize) -> Vec<Line<'static>> {
 
     let file = fix.place.iter();
     let file = file.map(|at| (None, format!("{}:{}", at.file, at.line), theme.text()));
+    let committed = fix.followed.iter().map(|commit| {
+        let text = format!(
+            "Commit {} changes what fails, so there is no other patch.",
+            short_revision(&commit.id)
+        );
+        (None, text, theme.text())
+    });
     [
         section(app, "Object", object, room),
+        section(app, "In Git", committed.collect(), room),
         section(app, "No patch", reasons.collect(), room),
         section(app, "Choose", options(app, fix), room),
         section(app, "File", file.collect(), room),
@@ -162,6 +175,14 @@ fn place(app: &App, fix: &Fix, prepared: &PreparedFix, room: usize) -> Vec<Line<
     [
         ("Change", plain(&prepared.proposal.summary, bold)),
         ("Or", options(app, fix)),
+        (
+            "Message",
+            if prepared.message.is_some() {
+                plain(prepared.subject(), theme.text())
+            } else {
+                Vec::new()
+            },
+        ),
         ("Repository", plain(repository, theme.text())),
         (
             "File",
@@ -200,9 +221,9 @@ fn explanation(app: &App, prepared: &PreparedFix, room: usize) -> Vec<Line<'stat
     .concat()
 }
 
-/// Renders the last error and the steps. Without a patch there are none.
+/// Renders the last error and the steps. Without a patch or a commit there are none.
 fn progress(app: &App, fix: &Fix, room: usize) -> Vec<Line<'static>> {
-    if fix.prepared.is_none() {
+    if fix.prepared.is_none() && fix.followed.is_none() {
         return Vec::new();
     }
     let theme = &app.theme;
@@ -219,6 +240,15 @@ fn progress(app: &App, fix: &Fix, room: usize) -> Vec<Line<'static>> {
         };
         let line = (Some(mark), step.text, style);
         lines.extend(section(app, step.name, vec![line], room));
+    }
+    if let Some(step) = next_step_of(app, fix) {
+        let text = format!("{}: {} does it", step.describe(), app.keys.key(Act::Open));
+        let line = (
+            Some(("▶", theme.accent())),
+            text,
+            theme.text().add_modifier(Modifier::BOLD),
+        );
+        lines.extend(section(app, "Next", vec![line], room));
     }
     lines
 }

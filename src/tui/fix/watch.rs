@@ -1,47 +1,63 @@
-//! Observes what a pushed commit achieves: the sync by Argo CD, and the end of the problem.
+//! Observes what a commit achieves: its push, the sync by Argo CD, and the end of the problem.
 
-use super::{
-    protocol::Problem,
-    state::{Fix, Rollout},
-};
+use super::{protocol::Problem, state::Fix};
 use crate::{
-    domain::{App as Application, Phase, SyncStatus, short_revision},
-    insight::policy::Finding,
-    insight::volumes::keeping::class::needs_fix,
-    tui::{app::App, incidents::tracker},
+    domain::{CheckoutState, distinct},
+    insight::{
+        incidents::life::lasting,
+        policy::Finding,
+        repair::{FixCommit, RepairProgress, RepairStage},
+        volumes::keeping::class::needs_fix,
+    },
+    tui::{App, incidents::tracker},
 };
 
-/// Returns how far Argo CD has got with a commit.
-pub(super) fn rollout(application: &Application, commit: &str) -> Rollout {
-    // an application with several sources has a revision for each
-    let is_commit = |revisions: &str| revisions.split(',').any(|one| one.trim() == commit);
-    let operation = application.operation.as_ref();
-    let operation = operation.filter(|sync| !sync.dry_run && is_commit(&sync.revision));
-    let is_compared = is_commit(&application.revision);
-    match operation.map(|sync| (sync.phase, &sync.message)) {
-        Some((Phase::Running | Phase::Terminating, _)) => Rollout::Syncing,
-        _ if is_compared && application.sync == SyncStatus::Synced => Rollout::Synced,
-        Some((Phase::Failed | Phase::Error, message)) => Rollout::Failed(message.to_string()),
-        _ => match application.error() {
-            Some(error) => Rollout::Failed(error.message.to_string()),
-            None if is_compared => Rollout::OutOfSync {
-                automated: application.auto_sync.is_some(),
-            },
-            None => Rollout::Unseen(short_revision(&application.revision)),
-        },
+/// Returns the commit that a fix has just made, if an Application deploys it.
+pub(super) fn own_commit(fix: &Fix, id: &str, app: &App) -> Option<FixCommit> {
+    let prepared = fix.prepared.as_ref()?;
+    let failing = fix
+        .incident
+        .iter()
+        .flat_map(|incident| [&incident.root, &incident.subject]);
+    let objects = failing.chain([&prepared.proposal.object]);
+    Some(FixCommit {
+        id: id.into(),
+        at: app.now,
+        app: prepared.app.clone()?,
+        is_pushed: false,
+        contained_in: vec![id.into()],
+        objects: distinct(objects.map(|object| lasting(&app.inventory, object))).collect(),
+    })
+}
+
+/// Notes what the checkouts show of a commit: that it is pushed, and the later commits that have it.
+fn follow_checkouts(commit: &mut FixCommit, checkouts: &[CheckoutState]) {
+    for CheckoutState { log, .. } in checkouts {
+        let Some(at) = log.iter().position(|own| own.id == commit.id) else {
+            continue;
+        };
+        commit.is_pushed |= log[at].is_pushed;
+        let later = log[..at].iter().map(|own| own.id.clone());
+        commit.contained_in = distinct(commit.contained_in.drain(..).chain(later)).collect();
     }
 }
 
 /// Updates a fix from the inventory and the latest scan or policy run.
 pub(super) fn observe(fix: &mut Fix, app: &App) {
-    let application = fix.application().map(|object| &object.key);
-    let application = application.and_then(|key| app.inventory.apps.get(key));
-    // a later commit does not undo that this one was synced
-    if let Some(commit) = fix.pushed()
-        && fix.rollout != Rollout::Synced
-    {
-        fix.rollout = application.map_or(Rollout::Unknown, |found| rollout(found, commit));
+    let was_synced = fix.is_synced();
+    if let Some(commit) = &mut fix.followed {
+        follow_checkouts(commit, &app.inventory.checkouts);
+        commit.is_pushed |= fix.push.is_some();
+        let progress = RepairProgress::of(commit.clone(), &app.inventory, app.now);
+        // a later commit does not undo that this one was synced
+        if !was_synced || progress.stage == RepairStage::Works {
+            fix.progress = Some(progress);
+        }
     }
+    fix.is_recovering = fix
+        .incident
+        .as_ref()
+        .is_some_and(|incident| tracker::absence(incident, app).is_some());
     let is_resolved = match &fix.problem {
         Problem::Cause(..)
         | Problem::Values(..)

@@ -8,6 +8,7 @@ use crate::{
             Incident, Scan,
             life::{Bell, Ending, Episode, IncidentLog, MorningLine, lasting, morning},
         },
+        repair::FixCommit,
     },
     tui::{app::App, channel::Job},
 };
@@ -342,13 +343,39 @@ pub(crate) fn on_opened(app: &mut App, object: &ObjectRef) {
     }
 }
 
-/// Returns whether an incident is over without a loss, if that is known. It may have continued under another ID.
+/// Returns the position of an incident's episode. It may have continued under another ID.
+fn position_of(incident: &Incident, app: &App) -> Option<usize> {
+    let wanted = Episode::of(incident, &app.inventory, app.now);
+    let all = || app.incidents.log.episodes.iter();
+    all()
+        .rposition(|episode| episode.id == wanted.id)
+        .or_else(|| all().rposition(|episode| episode.is_related(&wanted)))
+}
+
+/// Returns what an incident has become in the last scan.
+pub(crate) fn successor<'a>(incident: &Incident, app: &'a App) -> Option<&'a Incident> {
+    let id = &app.incidents.log.episodes[position_of(incident, app)?].id;
+    let mut current = app.scans.found.as_ref()?.incidents.iter();
+    current.find(|other| *other.id == **id)
+}
+
+/// Says what an incident waits for to end, if the scans no longer find it.
+pub(crate) fn absence<'a>(incident: &Incident, app: &'a App) -> Option<&'a str> {
+    let tracking = &app.incidents.log.episodes[position_of(incident, app)?].tracking;
+    tracking.absent?;
+    Some(tracking.awaited.as_deref().unwrap_or("recovering"))
+}
+
+/// Notes the commit that is meant to end an incident. It may work before a scan has seen it.
+pub(crate) fn on_fix(app: &mut App, incident: &Incident, commit: &FixCommit) {
+    if let Some(at) = position_of(incident, app) {
+        app.incidents.log.episodes[at].tracking.fix = Some(commit.clone());
+    }
+}
+
+/// Returns whether an incident is over without a loss, if that is known.
 pub(crate) fn is_resolved(incident: Option<&Incident>, app: &App) -> Option<bool> {
-    let wanted = Episode::of(incident?, &app.inventory, app.now);
-    let all = || app.incidents.log.episodes.iter().rev();
-    let own = all()
-        .find(|episode| episode.id == wanted.id)
-        .or_else(|| all().find(|episode| episode.is_related(&wanted)))?;
+    let own = &app.incidents.log.episodes[position_of(incident?, app)?];
     Some(own.ended.is_some() && !own.merged && own.ending != Some(Ending::Lost))
 }
 

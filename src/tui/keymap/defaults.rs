@@ -267,6 +267,20 @@ pub(super) const BINDINGS: &[Binding] = &[
         "resume auto-sync, uncordon",
     ),
     entry(
+        Act::Pull,
+        KeyScope::Everywhere,
+        "pull",
+        &["u"],
+        "fetch and fast-forward",
+    ),
+    entry(
+        Act::Push,
+        KeyScope::Lists,
+        "push",
+        &["ctrl-p"],
+        "push the checkout",
+    ),
+    entry(
         Act::Change,
         KeyScope::Lists,
         "change",
@@ -537,7 +551,20 @@ pub(super) const BINDINGS: &[Binding] = &[
         &["c"],
         "commit",
     ),
-    entry(Act::FixPush, KeyScope::Fix, "fix-push", &["p"], "push"),
+    entry(
+        Act::FixMessage,
+        KeyScope::Fix,
+        "fix-message",
+        &["m"],
+        "edit the commit message",
+    ),
+    entry(
+        Act::FixPush,
+        KeyScope::Fix,
+        "fix-push",
+        &["p"],
+        "commit and push",
+    ),
     entry(
         Act::FixRefresh,
         KeyScope::Fix,

@@ -1,14 +1,14 @@
 //! The tables of incidents with their causes, and of the symptoms that they were derived from.
 
-use super::columns::since_cell;
+use super::{columns::since_cell, destination_namespace};
 use crate::{
-    domain::{Kind, ObjectRef},
+    domain::{Kind, Object, ObjectRef, is_proxmox_kind},
     insight::{
-        alerts::is_alert,
         capacity::Level,
         incidents::{Incident, Severity, incident_of},
         symptoms::Symptom,
     },
+    inventory::Inventory,
     tui::table::{
         rows::is_in,
         spec::{Cell, ColumnSpec, RowAccessors, TableSpec},
@@ -25,21 +25,26 @@ pub(crate) const fn incident_level(incident: &Incident) -> Level {
 
 /// Returns the namespace of an object, or an empty string if it is not a Kubernetes object.
 pub(crate) fn namespace_of(object: &ObjectRef) -> &str {
-    match Kind::parse(&object.kind) {
-        Some(_) => &object.key.namespace,
-        None if is_alert(object) => &object.key.namespace,
-        None => "",
+    if is_proxmox_kind(&object.kind) {
+        ""
+    } else {
+        &object.key.namespace
     }
 }
 
-/// Whether an incident concerns or blocks anything in a namespace.
-pub(crate) fn concerns(incident: &Incident, namespace: Option<&str>) -> bool {
+/// Whether an incident concerns or blocks anything in a namespace, or an Application that deploys there.
+pub(crate) fn concerns(
+    incident: &Incident,
+    inventory: &Inventory,
+    namespace: Option<&str>,
+) -> bool {
     if namespace.is_none() {
         return true;
     }
     let roots = [&incident.subject, &incident.root].into_iter();
     let mut all = roots.chain(incident.held_up());
-    all.any(|object| is_in(namespace, namespace_of(object)))
+    let deploys_there = |object: &ObjectRef| matches!(inventory.object(object), Some(Object::App(app)) if Some(destination_namespace(&app)) == namespace);
+    all.any(|object| is_in(namespace, namespace_of(object))) || deploys_there(&incident.subject)
 }
 
 pub(super) static INCIDENTS: TableSpec<Incident> = TableSpec {
@@ -88,7 +93,9 @@ pub(super) static INCIDENTS: TableSpec<Incident> = TableSpec {
     ],
     each: |source, _, row| {
         let all = source.incidents.iter();
-        for incident in all.filter(|incident| concerns(incident, source.namespace)) {
+        for incident in
+            all.filter(|incident| concerns(incident, source.inventory, source.namespace))
+        {
             row(&incident.clone().into());
         }
     },

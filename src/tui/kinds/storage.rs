@@ -8,7 +8,7 @@ use crate::{
     domain::{Backend, Claim, Quantity, StorageClass, Store, Volume, VolumeUsage, short_modes},
     insight::{
         capacity::Level,
-        trends::{FillForecast, class_forecasts},
+        trends::{FillForecast, age_remark, class_forecasts},
         volumes::{
             backup::{BackupStatus, Backups, Coverage},
             released::{describe_release, former_pvc},
@@ -296,10 +296,11 @@ impl Lines<'_> {
             self.field_at(
                 "used",
                 format!(
-                    "{:.0}% ({} of {})",
+                    "{:.0}% ({} of {}){}",
                     share * 100.0,
                     bytes(usage.used),
-                    bytes(usage.capacity)
+                    bytes(usage.capacity),
+                    age_remark(usage.at, self.now)
                 ),
                 level,
             );

@@ -4,7 +4,7 @@ use crossterm::event::{KeyCode, KeyEvent};
 use ratatui::text::{Line, Span};
 
 use super::{
-    argocd_forms, operation,
+    argocd_forms, operation, rollback,
     start::request_action,
     state::{ActionRequest, Menu, MenuAction, MenuEntry, Modal},
 };
@@ -374,7 +374,7 @@ fn start_action(app: &mut App, action: Operation, menu: Menu) {
         Operation::App(AppOperation::Sync(_)) => argocd_forms::open_sync(app, objects, false),
         Operation::App(AppOperation::Rollback(_)) if !exact => {
             if let Some(object) = objects.pop() {
-                argocd_forms::open_rollback(app, object);
+                rollback::open(app, object);
             }
         }
         _ => {

@@ -1,4 +1,4 @@
-//! Forms for Argo CD actions: the options and resources of a sync, and the target of a rollback.
+//! The form for a sync: its options and its resources.
 
 use std::collections::BTreeSet;
 
@@ -10,21 +10,17 @@ use ratatui::{
 
 use super::{
     start::request_action,
-    state::{ActionRequest, Modal, RollbackList, SyncForm},
+    state::{ActionRequest, Modal, SyncForm},
 };
 use crate::{
     domain::{App as Application, CompactSort, ObjectRef, SyncStatus},
     gate::{
-        Refusal, SyncOptions, Tier,
+        SyncOptions, Tier,
         operation::{AppOperation, Operation},
     },
     inventory::Supplement,
-    text::{age, clean, fit, pad},
-    tui::{
-        app::App,
-        kinds::argocd::details::describe_deployment,
-        modal::operation::{pause, state::LeftChange},
-    },
+    text::{fit, pad},
+    tui::app::App,
 };
 
 /// The sync options: key, name and description.
@@ -59,24 +55,6 @@ pub(crate) fn open_sync(app: &mut App, objects: Vec<ObjectRef>, prune: bool) {
         resources,
         marked: BTreeSet::new(),
         cursor: 0,
-    })));
-}
-
-/// Opens the list of deployments that an application can roll back to.
-pub(crate) fn open_rollback(app: &mut App, object: ObjectRef) {
-    let application = find_application(app, &object);
-    let automated = application
-        .as_ref()
-        .is_some_and(|application| application.auto_sync.is_some());
-    let mut history = application.map_or_else(Vec::new, |application| application.history.clone());
-    history.reverse();
-    // the newest entry is the current deployment
-    let cursor = usize::from(history.len() > 1);
-    app.modal = Some(Modal::Rollback(Box::new(RollbackList {
-        object,
-        history,
-        cursor,
-        automated,
     })));
 }
 
@@ -165,49 +143,6 @@ pub(super) fn sync_key(app: &mut App, key: KeyEvent, mut form: Box<SyncForm>) {
         _ => super::ignore_key(app),
     }
     app.modal = Some(Modal::Sync(form));
-}
-
-/// Handles a key in the rollback list.
-pub(super) fn rollback_key(app: &mut App, key: KeyEvent, mut list: Box<RollbackList>) {
-    let last = list.history.len().saturating_sub(1);
-    match key.code {
-        KeyCode::Esc | KeyCode::Char('q') => return,
-        KeyCode::Up | KeyCode::Char('k') => list.cursor = list.cursor.saturating_sub(1),
-        KeyCode::Down | KeyCode::Char('j') => list.cursor = (list.cursor + 1).min(last),
-        KeyCode::Char('p') if list.automated => {
-            let rollback = list.history.get(list.cursor).map(|entry| {
-                LeftChange::Operation(
-                    Operation::App(AppOperation::Rollback(entry.id)),
-                    vec![list.object.clone()],
-                    Vec::new(),
-                    None,
-                )
-            });
-            return pause::begin(app, list.object, rollback);
-        }
-        // refuse now, so that the user does not break the glass for nothing
-        KeyCode::Enter if list.automated => {
-            app.notify(Refusal::Automated(list.object.clone()).to_string());
-        }
-        KeyCode::Enter => {
-            let Some(id) = list
-                .history
-                .get(list.cursor)
-                .map(|deployment| deployment.id)
-            else {
-                return;
-            };
-            return request_action(
-                app,
-                ActionRequest::new(
-                    Operation::App(AppOperation::Rollback(id)),
-                    vec![list.object],
-                ),
-            );
-        }
-        _ => super::ignore_key(app),
-    }
-    app.modal = Some(Modal::Rollback(list));
 }
 
 /// Returns the title and lines of the sync form.
@@ -317,52 +252,4 @@ fn resource_lines(app: &App, form: &SyncForm, width: usize, room: usize) -> Vec<
             ])
         })
         .collect()
-}
-
-/// Returns the title and lines of the rollback list.
-pub(super) fn rollback_lines(
-    app: &App,
-    list: &RollbackList,
-    width: usize,
-    height: usize,
-) -> (String, Vec<Line<'static>>) {
-    let theme = &app.theme;
-    let below = if list.automated { 2 } else { 0 };
-    let room = height.saturating_sub(below);
-    let skip = list.cursor.saturating_sub(room.saturating_sub(1));
-    let mut lines: Vec<Line<'static>> = list
-        .history
-        .iter()
-        .enumerate()
-        .skip(skip)
-        .take(room)
-        .map(|(nth, deployment)| {
-            let chosen = list.cursor == nth;
-            let style = if chosen {
-                theme.selected()
-            } else {
-                theme.text()
-            };
-            let note = if nth == 0 { "current, " } else { "" };
-            let summary = format!("{note}{}", describe_deployment(deployment));
-            Line::from(vec![
-                Span::styled(
-                    format!(
-                        " {} {:>4}  {:>5} ago  ",
-                        if chosen { "▶" } else { " " },
-                        deployment.id,
-                        age(deployment.at, app.now)
-                    ),
-                    style,
-                ),
-                Span::styled(fit(&clean(&summary), width.saturating_sub(22)), theme.dim()),
-            ])
-        })
-        .collect();
-    if list.automated {
-        let warning = " auto-sync is on: p pauses it first";
-        lines.push(Line::raw(""));
-        lines.push(Line::styled(fit(warning, width), theme.warning()));
-    }
-    (format!("roll back {}", list.object.short()), lines)
 }

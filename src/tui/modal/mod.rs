@@ -11,6 +11,7 @@ pub(super) mod key_hints;
 pub(super) mod note_queue;
 pub(super) mod operation;
 pub(super) mod progress_note;
+pub(super) mod rollback;
 pub(super) mod start;
 pub(super) mod state;
 pub(super) mod view;
@@ -70,7 +71,7 @@ pub(super) fn key(app: &mut App, key: KeyEvent) {
         Modal::Reason(reason) => break_glass::key(app, key, reason),
         Modal::Glass => break_glass::glass_key(app, key),
         Modal::Sync(form) => argocd_forms::sync_key(app, key, form),
-        Modal::Rollback(list) => argocd_forms::rollback_key(app, key, list),
+        Modal::Rollback(list) => rollback::key(app, key, list),
         Modal::Waiting(wait) if key.code == KeyCode::Esc => operation::cancel(app, wait.detour),
         waiting @ (Modal::Waiting(_)
         | Modal::PlanningPush(..)

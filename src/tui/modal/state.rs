@@ -1,6 +1,6 @@
 //! State of the dialogs. Their key handling and rendering are in the sibling modules.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::{
     confirm::ConfirmDialog,
@@ -197,6 +197,10 @@ pub(crate) struct RollbackList {
     pub(super) cursor: usize,
     /// Whether automated sync is on, in which case a rollback would be refused.
     pub automated: bool,
+    /// What a rollback to a commit changes, or why that is not known. `None` while it is read.
+    pub(super) diffs: BTreeMap<String, Option<Result<String, String>>>,
+    /// The lines by which the diff is scrolled.
+    pub(super) offset: usize,
 }
 
 /// The dialog that changes the value of a fix.

@@ -5,7 +5,7 @@ use ratatui::{Frame, layout::Rect, text::Line, widgets::Paragraph};
 use super::{
     action_menu, argocd_forms, backdrop, break_glass,
     confirm::{self, command::ASKING_GIT, dialog::dialog_width},
-    interrupted, operation, progress_note,
+    interrupted, operation, progress_note, rollback,
     state::Modal,
     what_if,
 };
@@ -38,7 +38,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, modal: &mut Mod
             break_glass::glass_lines(app, room),
         ),
         Modal::Sync(form) => argocd_forms::sync_lines(app, form, room, height),
-        Modal::Rollback(list) => argocd_forms::rollback_lines(app, list, room, height),
+        Modal::Rollback(list) => rollback::lines(app, list, room, height),
         Modal::Waiting(wait) if wait.plan.operation.is_guided() => {
             waiting(app, &format!("dry run of {}", wait.plan.title()), room)
         }

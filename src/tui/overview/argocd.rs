@@ -5,6 +5,7 @@ use std::sync::Arc;
 use ratatui::text::{Line, Span};
 
 use super::{
+    checkouts,
     content::{Pane, PaneLine},
     format::{GAP, INDENT, column, empty_message, hanging, tally, titled},
     source_status,
@@ -70,6 +71,8 @@ pub(super) fn pane(app: &App, width: u16, mut free_rows: usize) -> Pane {
             .max(10),
     );
     let mut lines = source_status::pane_lines(app, source_status::argo, width);
+    let (differing, clean_checkouts) = checkouts::lines(app, width.into());
+    lines.extend(differing);
     let status_lines = lines.len();
     for application in unhealthy {
         let own = lines_of(app, application, widths, width, free_rows);
@@ -88,6 +91,7 @@ pub(super) fn pane(app: &App, width: u16, mut free_rows: usize) -> Pane {
         ])));
     }
     let mut others = super::pushes::lines(app, width.into());
+    others.extend(clean_checkouts);
     let calm = apps
         .iter()
         .filter(|application| !needs_attention(application))
@@ -103,12 +107,10 @@ pub(super) fn pane(app: &App, width: u16, mut free_rows: usize) -> Pane {
     }));
     let spare = others.len();
     lines.extend(others);
+    let mut facts = vec![crate::domain::counted(apps.len(), "app")];
+    facts.extend(checkouts::summary(app));
     Pane {
-        title: titled(
-            "Argo CD",
-            freshness,
-            &crate::domain::counted(apps.len(), "app"),
-        ),
+        title: titled("Argo CD", freshness, &facts.join(" · ")),
         mark: source_status::mark(app, source_status::argo)
             .unwrap_or_else(|| fresh_mark(freshness, app.now)),
         brief: tally(

@@ -40,7 +40,7 @@ impl Elsewhere {
                 && inventory.read_record().is_complete(),
         };
         let all = app.scans.found.iter().flat_map(|scan| &scan.incidents);
-        for incident in all.filter(|incident| !concerns(incident, Some(namespace))) {
+        for incident in all.filter(|incident| !concerns(incident, inventory, Some(namespace))) {
             found.count += 1;
             found.worst = found.worst.max(Some(incident_level(incident)));
         }

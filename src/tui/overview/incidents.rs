@@ -15,6 +15,7 @@ use crate::{
         capacity::Level,
         diagnosis::{MAX_SAMPLED_PODS, is_large},
         incidents::{Incident, Scan, Severity},
+        stage_line,
         symptoms::Symptom,
     },
     inventory::Unanswered,
@@ -126,7 +127,9 @@ fn incidents_in<'a>(
         .snoozed(app.now)
         .map(|episode| &*episode.id)
         .collect();
-    all.filter(move |incident| concerns(incident, namespace) && !snoozed.contains(&&*incident.id))
+    all.filter(move |incident| {
+        concerns(incident, &app.inventory, namespace) && !snoozed.contains(&&*incident.id)
+    })
 }
 
 /// Returns the symptoms that the cluster reports in the selected namespace.
@@ -392,8 +395,26 @@ fn labelled(
     lines
 }
 
-/// Renders what an incident blocks, or else its evidence, and the certainty of its cause.
+/// Renders the stages of an incident's repair. Without one, renders what it blocks or else its evidence, and the
+/// certainty of its cause.
 fn details(app: &App, survey: &Scan, incident: &Incident, size: (usize, usize)) -> Vec<PaneLine> {
+    let found = survey.diagnoses.get(&incident.subject);
+    if let Some(repair) = found.and_then(|found| found.repair.as_ref()) {
+        let (width, max_lines) = size;
+        let text = format!(
+            "{} · {}",
+            stage_line(repair.stages()),
+            clean(&repair.hold_up.reason)
+        );
+        let lines = hanging(
+            &" ".repeat(INDENT),
+            &text,
+            app.theme.text(),
+            width,
+            max_lines,
+        );
+        return lines.map(PaneLine::plain).collect();
+    }
     let blocked = incident.holds_up_words();
     let owner = evidence_owner(survey, incident);
     let text = match (blocked.as_str(), &incident.evidence) {

@@ -1,6 +1,7 @@
 //! The panes of the overview.
 
 pub(super) mod argocd;
+mod checkouts;
 pub(super) mod content;
 mod elsewhere;
 mod expiry;

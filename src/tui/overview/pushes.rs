@@ -1,67 +1,118 @@
-//! What was deployed last: the commits that Argo CD has synced or, without it, the rollouts.
+//! What was deployed last: the commits with what has come of each or, without Argo CD, the rollouts.
 
 use std::{cmp::Reverse, collections::BTreeMap};
 
 use ratatui::text::Span;
 
-use super::{content::PaneLine, format::row};
+use super::{
+    content::PaneLine,
+    format::{attention_order, row},
+};
 use crate::{
-    domain::{App as Application, Phase, Text, Time, counted, short_revision},
-    insight::Level,
+    domain::{
+        App as Application, Health, Kind, ObjectRef, Phase, Time, counted, seconds_between,
+        short_revision,
+    },
+    insight::{
+        Level,
+        incidents::life::{Episode, lasting},
+    },
+    mask::Masked,
     text::age,
-    tui::{app::App, channel::Job, kinds::destination_namespace},
+    tui::{app::App, kinds::destination_namespace},
 };
 
 const MAX_ROWS: usize = 24;
 
-/// The syncs of one commit.
-struct SyncedCommit<'a> {
+/// Seconds after a sync in which an incident that no commit is blamed for is shown beside it.
+const SOON_SECS: i64 = 600;
+
+/// A commit, and what has come of it.
+struct RecentCommit<'a> {
     at: Time,
     apps: Vec<&'a Application>,
-    result: (Level, &'static str),
+    result: (Level, String),
+}
+
+/// Says what has come of a sync that succeeded.
+fn result_of_sync(app: &App, application: &Application, nth: usize) -> (Level, String) {
+    let sync = &application.history[nth];
+    let next = application.history.get(nth + 1).and_then(|next| next.at);
+    let name = application.meta.name();
+    // An episode may begin while its sync still runs.
+    let followed = |episode: &&Episode| {
+        // What fails in the Application itself is the build or the sync of a later commit.
+        let is_own = |object: &ObjectRef| {
+            let mut resources = application.resources.iter();
+            resources.any(|own| own.reference() == *object)
+        };
+        episode.broken_by.is_none()
+            && sync
+                .at
+                .is_some_and(|at| (-5..SOON_SECS).contains(&seconds_between(at, episode.began)))
+            && next.is_none_or(|next| episode.began < next)
+            && episode.objects().iter().any(is_own)
+    };
+    if app
+        .incidents
+        .log
+        .episodes
+        .iter()
+        .any(|episode| followed(&episode))
+    {
+        return (Level::Warning, format!("{name} failed after it"));
+    }
+    match application.true_health() {
+        _ if next.is_some() => (Level::Ok, "synced".into()),
+        Health::Healthy => (Level::Ok, "synced, healthy".into()),
+        Health::Degraded | Health::Missing => {
+            (Level::Warning, format!("synced, but {name} is unhealthy"))
+        }
+        Health::Progressing | Health::Suspended | Health::Unknown => (Level::Off, "synced".into()),
+    }
 }
 
 /// Returns the commits, newest first.
-fn commits(app: &App) -> Vec<(&Text, SyncedCommit<'_>)> {
-    let mut all = BTreeMap::new();
-    for application in app
+fn commits(app: &App) -> Vec<(&str, RecentCommit<'_>)> {
+    let mut all = BTreeMap::<&str, RecentCommit<'_>>::new();
+    let shown = app
         .inventory
         .apps
         .iter()
-        .filter(|application| app.shows_namespace(destination_namespace(application)))
-    {
-        let done = application
-            .history
-            .iter()
-            .map(|entry| (&entry.revision, entry.at, (Level::Ok, "synced")));
+        .filter(|own| app.shows_namespace(destination_namespace(own)));
+    for application in shown {
+        let done = application.history.iter().enumerate();
+        let done = done.map(|(nth, sync)| {
+            (
+                &sync.revision,
+                sync.at,
+                result_of_sync(app, application, nth),
+            )
+        });
         let other = application
             .operation
             .iter()
             .filter(|sync| sync.phase != Phase::Succeeded && !sync.dry_run);
         let other = other.map(|sync| {
-            (
-                &sync.revision,
-                sync.started,
-                if sync.finished.is_none() {
-                    (Level::Warning, "syncing")
-                } else {
-                    (Level::Critical, "failed")
-                },
-            )
+            let is_running = sync.phase == Phase::Running && !application.is_retrying();
+            let result = if is_running {
+                (Level::Warning, "syncing")
+            } else {
+                (Level::Critical, "failed")
+            };
+            (&sync.revision, sync.started, (result.0, result.1.into()))
         });
         for (id, at, result) in done.chain(other) {
-            if id.is_empty() {
-                continue;
-            }
-            let Some(at) = at else {
-                continue;
-            };
-            let commit = all.entry(id).or_insert(SyncedCommit {
+            let Some(at) = at else { continue };
+            let commit = all.entry(id).or_insert_with(|| RecentCommit {
                 at,
                 apps: Vec::new(),
-                result,
+                result: result.clone(),
             });
-            (commit.at, commit.result) = (commit.at.min(at), commit.result.max(result));
+            commit.at = commit.at.min(at);
+            if attention_order(result.0) < attention_order(commit.result.0) {
+                commit.result = result;
+            }
             if commit
                 .apps
                 .last()
@@ -71,25 +122,79 @@ fn commits(app: &App) -> Vec<(&Text, SyncedCommit<'_>)> {
             }
         }
     }
+    all.remove("");
+    let logged = app
+        .inventory
+        .checkouts
+        .iter()
+        .flat_map(|checkout| &checkout.log);
+    for commit in logged.clone().filter(|commit| !commit.is_pushed) {
+        all.insert(
+            &commit.id,
+            RecentCommit {
+                at: commit.at,
+                apps: Vec::new(),
+                result: (Level::Off, "not pushed".into()),
+            },
+        );
+    }
+    // A commit that broke something may have been synced with later ones, or never.
+    for episode in app
+        .incidents
+        .log
+        .episodes
+        .iter()
+        .filter(|episode| !episode.merged)
+    {
+        let [_, subject] = episode.objects();
+        let Some(id) = &episode.broken_by else {
+            continue;
+        };
+        if subject.kind != Kind::App.as_str() && !app.shows_namespace(&subject.key.namespace) {
+            continue;
+        }
+        let result = match episode.ended {
+            None => (Level::Critical, format!("broke {}", subject.key.name)),
+            Some(_) => (
+                Level::Warning,
+                format!("broke {}, since {}", subject.key.name, episode.outcome()),
+            ),
+        };
+        let at = logged
+            .clone()
+            .find(|commit| commit.id == *id)
+            .map_or(episode.began, |commit| commit.at);
+        let commit = all.entry(id).or_insert_with(|| RecentCommit {
+            at,
+            apps: Vec::new(),
+            result: result.clone(),
+        });
+        if episode.ended.is_none() || !commit.result.1.starts_with("broke") {
+            commit.result = result;
+        }
+    }
+    // A scan blames a commit before its incident enters the history.
+    let diagnoses = app
+        .scans
+        .found
+        .iter()
+        .flat_map(|scan| scan.diagnoses.values());
+    for diagnosis in diagnoses {
+        let blamed = diagnosis
+            .trace
+            .as_ref()
+            .and_then(|trace| trace.commit.as_ref());
+        if let Some(commit) = blamed.and_then(|blamed| all.get_mut(&*blamed.id))
+            && !commit.result.1.starts_with("broke")
+        {
+            let subject = lasting(&app.inventory, &diagnosis.subject);
+            commit.result = (Level::Critical, format!("broke {}", subject.key.name));
+        }
+    }
     let mut all = Vec::from_iter(all);
     all.sort_by_key(|(_, commit)| Reverse(commit.at));
     all.truncate(MAX_ROWS);
     all
-}
-
-/// Has the subjects of new commits looked up.
-pub(crate) fn request_subjects(app: &mut App) {
-    let shown: Vec<Text> = commits(app).into_iter().map(|(id, _)| id.clone()).collect();
-    app.commit_subjects.retain(|id, _| shown.contains(id));
-    let new: Vec<Text> = shown
-        .into_iter()
-        .filter(|id| !app.commit_subjects.contains_key(id))
-        .collect();
-    if !new.is_empty() {
-        app.commit_subjects
-            .extend(new.iter().map(|id| (id.clone(), String::new())));
-        app.outbox.push(Job::CommitSubjects(new));
-    }
 }
 
 fn line(
@@ -111,21 +216,23 @@ fn line(
 
 pub(super) fn lines(app: &App, width: usize) -> Vec<PaneLine> {
     let lines = commits(app).into_iter().map(|(id, commit)| {
-        let subject = app
-            .commit_subjects
-            .get(id)
-            .filter(|subject| !subject.is_empty())
-            .cloned()
-            .unwrap_or_else(|| short_revision(id));
+        let mut checkouts = app.inventory.checkouts.iter();
+        let subject = checkouts.find_map(|checkout| checkout.subject_of(id));
+        let subject = subject.map_or_else(
+            || short_revision(id),
+            |subject| Masked::message(subject).into_string(),
+        );
         let apps = match commit.apps[..] {
-            [only] => only.meta.name().to_string(),
-            _ => counted(commit.apps.len(), "app"),
+            [] => String::new(),
+            [only] => format!(" · {}", only.meta.name()),
+            _ => format!(" · {}", counted(commit.apps.len(), "app")),
         };
+        let (level, result) = &commit.result;
         line(
             app,
             Some(commit.at),
-            &format!("{subject} · {apps}"),
-            commit.result,
+            &format!("{subject}{apps}"),
+            (*level, result),
             width,
         )
     });

@@ -14,6 +14,7 @@ use crate::{
     domain::{Claim, CompactSort, Kind, ObjectRef, Store, Time, Volume, VolumeUsage, counted},
     insight::{
         capacity::{ClassUse, Level},
+        trends::age_remark,
         volumes::{
             keeping::former_temporary_use,
             released::{
@@ -346,6 +347,7 @@ fn full_line(app: &App, usage: &VolumeUsage, width: usize) -> PaneLine {
     let left = vec![
         Span::styled(format!(" {symbol} "), style),
         Span::styled(usage.claim.to_string(), theme.name(level)),
+        Span::styled(age_remark(usage.at, app.now), theme.dim()),
     ];
     let mut right = bar(
         theme,

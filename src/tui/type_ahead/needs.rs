@@ -40,7 +40,7 @@ enum Need {
 const fn need_of(act: Act) -> Need {
     use Act::*;
     match act {
-        Glass => Need::Context,
+        Glass | Pull | Push => Need::Context,
         Namespace => Need::Namespaces,
         Open | Describe | Diagnose | Yaml | Timeline | Snooze | Restore | Mark | MarkAll
         | MarkRange | Up | Down | PageUp | PageDown | Top | Bottom | SearchNext
@@ -52,8 +52,8 @@ const fn need_of(act: Act) -> Need {
         | Container | WhatIf | Policy | Note | Halt | History | Side | Overview | Raw
         | LogFilter | TimeRange | Templates | NextError | PreviousError => Need::Nothing,
         // These answer what a screen proposes, which has to be read first.
-        FixValue | FixEdit | FixFetch | FixCommit | FixPush | FixRefresh | FixSync | AskSend
-        | AskCancel | AskRun | Learn => Need::Nothing,
+        FixValue | FixEdit | FixFetch | FixMessage | FixCommit | FixPush | FixRefresh | FixSync
+        | AskSend | AskCancel | AskRun | Learn => Need::Nothing,
     }
 }
 

@@ -329,7 +329,7 @@ fn an_outdated_checkout_is_refused() {
     let Some(repository) = broken() else { return };
     repository.write(FILE, &SERVICE.replace("wbe", "old"));
     repository.commit_all("Select other pods");
-    assert_refused(&repository, &[], "cluster");
+    assert_refused(&repository, &[], "it is only in the checkout");
 }
 
 #[test]

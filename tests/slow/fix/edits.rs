@@ -368,7 +368,11 @@ fn a_missing_storage_class_is_replaced_where_one_stands_out() {
     let subject = ["pvc/shop/data-db-0"];
     let fixed = deploy!(pending("archiv"), object).fix(&subject);
     fixed.assert_changes(&[("/spec/storageClassName", json!("archive"))], 1);
-    assert!(fixed.explanation.contains("storageClassName is immutable"));
+    assert!(
+        fixed
+            .explanation
+            .contains("The StorageClass of a PVC is immutable")
+    );
     deploy!(pending("gp3"), object).assert_no_fix(&subject, "archive, block");
 
     let template = json!({"metadata": {"name": "data"}, "spec": claim("archiv", "")["spec"]});

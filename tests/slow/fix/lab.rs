@@ -140,7 +140,16 @@ fn each_pushed_fix_closes_its_own_incident() {
     ];
     lab.wait_for_incidents(|all| open.iter().all(|(_, sign)| all.contains(sign)));
     while let Some((subject, sign)) = open.pop() {
-        let run = lab.succeed(PROGRAM, &["fix", subject, "--commit", "-o", "json"]);
+        let mut arguments = vec!["fix", subject, "--commit", "-o", "json"];
+        if sign == "tdarr" {
+            let default = lab.run(PROGRAM, &arguments);
+            assert!(
+                default.code == 1 && default.stdout.contains("empties nodeSelector"),
+                "{default:?}"
+            );
+            arguments.extend(["--choice", "1"]);
+        }
+        let run = lab.succeed(PROGRAM, &arguments);
         let report: Value = serde_json::from_str(&run.stdout).unwrap();
         let mut checks = report["fix"]["checks"].as_array().unwrap().iter();
         let dry_run = checks.find(|check| check["name"].to_string().contains("dry run"));
@@ -332,4 +341,19 @@ fn a_revert_of_a_pruned_pvc_is_not_green() {
     let run = lab.run(PROGRAM, &["check"]);
     let advice = "First run `redbutton volumes keep forgejo/forgejo-data`";
     assert!(run.code == 1 && run.stdout.contains(advice), "{run:?}");
+}
+
+#[test]
+fn invalid_yaml_gets_a_patch() {
+    let Some(lab) = Lab::start("oom") else {
+        return;
+    };
+    lab.wait_for_incidents(|all| all.contains("300Mi") && !all.contains("OutOfSync"));
+    lab.edit_and_push(WORKER, "kind: Deployment", "kind: [");
+    lab.wait_for_incidents(|all| all.contains(WORKER));
+    let run = lab.succeed(PROGRAM, &["fix", "app/nautobot"]);
+    assert!(
+        run.stdout.contains("-kind: [\n+kind: Deployment"),
+        "{run:?}"
+    );
 }

@@ -434,19 +434,15 @@ fn frozen_and_hibernated_guests() {
 #[test]
 fn applications() {
     let mut session = Session::open("");
+    // A refresh asks no question.
+    session.screen.row("apps", "homer");
+    session.screen.choose("refresh");
+    session.screen.wait_tray("· argocd app get homer --refresh");
     session.screen.break_glass("a walk through the actions");
     let homer = format!("{APPS}/homer");
     run_steps(
         &mut session,
         &[
-            (
-                "apps",
-                "homer",
-                "refresh",
-                "· argocd app get homer --refresh",
-                &homer,
-                |now| now.is_some(),
-            ),
             (
                 "apps",
                 "homer",

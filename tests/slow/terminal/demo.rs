@@ -43,15 +43,16 @@ fn each_incident_of_the_demo_is_diagnosed_fixed_and_resolved() {
         screen.send("\r");
         screen.wait("Evidence");
         screen.send("f");
+        if word == "tdarr" {
+            screen.wait("also empties nodeSelector");
+            screen.send("1");
+        }
         screen.wait("c commits");
-        screen.send("c");
-        screen.proceed();
-        screen.wait("p pushes");
         screen.send("p");
         screen.proceed();
         screen.wait_tray("Sync ● Argo CD app");
     }
-    screen.wait_tray("Incident ● resolved");
+    screen.wait_tray("Works ● the incident is resolved");
     screen.resize(40, 160);
     screen.send(":incidents\r");
     // A container that kept crashing is a warning until it has run for five minutes.

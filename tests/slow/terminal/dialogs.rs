@@ -50,7 +50,6 @@ const IN_DEMO: &[(&str, &str, &str, &str)] = &[
     ("object.delete", "deploy", "homer", "delete"),
     ("object.delete", "namespaces", "media", "delete"),
     ("object.delete", "vms", "win2022", "delete"),
-    ("app.refresh", "apps", "forgejo", "refresh"),
     ("app.hard-refresh", "apps", "forgejo", "hard refresh"),
     ("app.sync", "apps", "forgejo", "sync …"),
     ("app.auto-sync", "apps", "paperless", "switch auto-sync off"),
@@ -343,8 +342,17 @@ fn every_action_has_a_snapshot() {
         .map(|found| found.as_str())
         .filter(|name| !has_row(name))
         .collect();
-    // The first two belong to a fix, and only `redbutton fix` has the last.
-    assert_eq!(others, ["git.commit", "git.push", "git.write"]);
+    // A refresh and a pull have no dialog. A commit and a push belong to a fix, and only `redbutton fix` writes.
+    assert_eq!(
+        others,
+        [
+            "app.refresh",
+            "git.commit",
+            "git.pull",
+            "git.push",
+            "git.write"
+        ]
+    );
 }
 
 #[test]

@@ -15,7 +15,8 @@ printf 'editor with %s %s> ' "$1" "$2"
 read -r line
 case $line in
   crash) stty raw -echo; kill -KILL $$ ;;
-  *) printf '# %s\n' "$line" >> "$3" ;;
+  subject*) for file; do :; done; echo "${line#subject }" > "$file" ;;
+*) printf '# %s\n' "$line" >> "$3" ;;
 esac
 "#;
 
@@ -82,9 +83,6 @@ fn the_demo_goes_from_a_cause_to_a_resolved_incident() {
     let Some((mut screen, _state)) = open_fix() else {
         return;
     };
-    screen.send("c");
-    screen.proceed();
-    screen.wait("p pushes");
     screen.send("p");
     let dialog = screen.read_dialog();
     for text in ["; nothing is pruned", "Revert the commit, and push again"] {
@@ -93,12 +91,12 @@ fn the_demo_goes_from_a_cause_to_a_resolved_incident() {
     assert!(!dialog.contains("prunes") && !dialog.contains("to prune"));
     screen.proceed();
     screen.wait("app nautobot synced");
-    screen.wait_tray("Incident ● resolved");
+    screen.wait_tray("Works ● the incident is resolved");
     // Commit IDs and times differ from run to run, so only the wording is compared.
     screen.resize(32, 120);
     screen.send("g");
     screen.wait_until("the last frame", |text| {
-        text.contains("Incident") && text.contains("? keys")
+        text.contains("Works") && text.contains("? keys")
     });
     let picture = saved("fix", &svg(&screen.buffer()));
     for text in [
@@ -125,4 +123,35 @@ fn without_a_checkout_the_git_way_names_the_repository_and_the_setting() {
     screen.show_details();
     screen.wait_in_dialog("apps/homer/overlays/prod of");
     screen.wait("[[repository]]");
+}
+
+#[test]
+fn a_commit_with_its_own_message_is_shown_on_the_overview_and_pushed_from_there() {
+    let Some((mut screen, _state)) = open_fix() else {
+        return;
+    };
+    screen.send("m");
+    screen.wait("editor with");
+    screen.send("subject More memory\r");
+    screen.wait("c commits");
+    screen.send("c");
+    screen.proceed();
+    screen.wait("p pushes");
+
+    screen.resize(70, 200);
+    screen.send("0");
+    screen.wait("main: 1 ahead");
+    screen.wait("More memory");
+    screen.send("\u{10}");
+    let dialog = screen.read_dialog();
+    assert!(dialog.contains("More memory"), "{dialog}");
+    screen.proceed();
+    screen.wait_absent("1 ahead");
+    screen.wait("More memory · nautobot");
+
+    screen.row("apps", "^nautobot$");
+    screen.choose("roll back");
+    screen.wait("More memory");
+    screen.wait("What the rollback changes");
+    screen.wait("memory: ");
 }

@@ -116,7 +116,7 @@ fn the_git_way_leads_to_a_pushed_commit() {
     // The fix of the memory limit is the second revision.
     screen.send("f");
     commit_and_push(&mut screen);
-    screen.wait_tray("Incident ● resolved");
+    screen.wait_tray("Works ● the incident is resolved");
     screen.row("deploy", "nautobot-worker");
     screen.choose("undo the rollout");
     screen.wait("▶ in Git: previous revision");

@@ -25,9 +25,12 @@ use crate::{
     domain::{Kind, Subject},
     fix::{FixError, FixSubject, Fixer},
     insight::{
+        StageStatus,
         alerts::{Alerts, LinkedAlert},
         diagnosis::{ASK, Conclusion, Description, Diagnosis, Runbooks, gist, is_large},
         incidents::{Incident, Scan, Severity},
+        repair::{RepairProgress, RepairStep},
+        stage_line,
     },
     inventory::Inventory,
     investigation::{self, Depth},
@@ -136,6 +139,9 @@ async fn diagnose_subject(
                 .and_then(|trace| trace.commit.as_ref())
             {
                 output["commit"] = commit.json();
+            }
+            if let Some(repair) = &diagnosis.repair {
+                output["repair"] = repair_json(repair);
             }
             if args.ask {
                 let asked = ask::ask(ctx, snapshot, runbooks, &object, args.yes).await;
@@ -282,6 +288,10 @@ async fn diagnose_all(
             let log = crate::stores::incident_log::of(ctx, &snapshot.inventory);
             let incident_json = |incident| {
                 let mut output = incident_json(incident, alerts::of(linked, incident));
+                let found = scan.diagnoses.get(&incident.subject);
+                if let Some(repair) = found.and_then(|found| found.repair.as_ref()) {
+                    output["repair"] = repair_json(repair);
+                }
                 if let Some(snooze) = log.snooze_of(incident, &snapshot.inventory, snapshot.now) {
                     output["snoozed"] = json!({"reason": snooze.reason, "until": snooze.until});
                 }
@@ -301,6 +311,13 @@ async fn diagnose_all(
         OutputFormat::Text => {
             for incident in found {
                 say!("{}", incident_text(incident).trim_end());
+                let found = scan.diagnoses.get(&incident.subject);
+                if let Some(repair) = found.and_then(|found| found.repair.as_ref()) {
+                    say!("  {}", stage_line(repair.stages()));
+                    if repair.hold_up.step.is_some() || !repair.is_under_way() {
+                        say!("  {}", crate::text::clean(&repair.sentence()));
+                    }
+                }
                 for step in next_steps(&scan, incident) {
                     say!("  → {step}");
                 }
@@ -379,6 +396,18 @@ fn diagnosis_json(diagnosis: &Diagnosis) -> serde_json::Value {
         }
     }
     value
+}
+
+fn repair_json(repair: &RepairProgress) -> serde_json::Value {
+    let mut stages = repair.stages().into_iter();
+    let missing = stages.find(|(_, status)| *status != StageStatus::Passed);
+    json!({
+        "commit": repair.fix.id,
+        "stage": missing.map(|(name, _)| name),
+        "failed": repair.hold_up.has_failed,
+        "reason": repair.hold_up.reason,
+        "step": repair.hold_up.step.as_ref().map(RepairStep::describe),
+    })
 }
 
 /// Converts an incident to JSON.

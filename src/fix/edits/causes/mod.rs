@@ -121,7 +121,15 @@ fn propose(input: &FixInput<'_>, diagnosis: &Conclusion, cause: &Cause) -> Resul
         | causes::OUT_OF_MEMORY_REPORTED
         | causes::CHILD_OOM_KILLED
         | causes::SANDBOX_OOM_KILLED => memory::raise_limit(input, cause),
-        causes::ROLLING_UPDATE_HOLDS_VOLUME => strategy::recreate(input, cause),
+        causes::ROLLING_UPDATE_HOLDS_VOLUME => {
+            strategy::recreate(input, cause, "ReadWriteOnce volume")
+        }
+        causes::HOST_PORT_CONFLICT if strategy::waits_for_predecessor(input.inventory, cause) => {
+            strategy::recreate(input, cause, "host port")
+        }
+        causes::RWOP_IN_USE if strategy::waits_for_predecessor(input.inventory, cause) => {
+            strategy::recreate(input, cause, "ReadWriteOncePod volume")
+        }
         causes::SCC_FORBIDDEN => scc::admit(input, cause),
         causes::QUOTA_FORBIDDEN => quota::raise(input, diagnosis, cause)
             .unwrap_or_else(|| Err(elsewhere::explain(input, cause))),

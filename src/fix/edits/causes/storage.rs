@@ -193,7 +193,7 @@ pub(super) fn class(input: &FixInput<'_>, cause: &Cause) -> Result<Proposal, NoF
     let mut proposal = declared.target.propose(summary, reason, vec![edit])?;
     proposal.notes.extend(declared.template_note());
     proposal.notes.push(format!(
-        "storageClassName is immutable: after the push, delete PVC {} so that it is recreated. It is not bound, so it holds no data.",
+        "The StorageClass of a PVC is immutable: after the push, delete PVC {} so that it is recreated. It is not bound, so it holds no data.",
         claim.meta.key
     ));
     proposal.explains_recreation = true;

@@ -54,6 +54,8 @@ pub(super) fn propose(
         explains_recreation: false,
         fallbacks: Vec::new(),
         drops: Vec::new(),
+        risks: Vec::new(),
+        is_guess: false,
         is_chosen: false,
     })
 }

@@ -30,7 +30,7 @@ use crate::{
 };
 
 /// The number of an Application's commits that are read.
-const MAX_COMMITS: usize = 20;
+pub(super) const MAX_COMMITS: usize = 20;
 
 /// A commit on the branch that Argo CD follows.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -47,6 +47,8 @@ pub(crate) struct LoggedCommit {
 pub(crate) struct AppHistory {
     pub app: Value,
     pub head: String,
+    /// The followed branch of the remote, as of the last fetch.
+    pub(super) remote_tip: Option<String>,
     pub(super) checkout: Checkout,
     /// These leave the schemas of CRDs out, so their objects are only for comparing.
     pub(super) checkouts: Checkouts,
@@ -66,30 +68,13 @@ impl AppHistory {
         };
         let (checkout, _) = checkouts.choose(source, &sources)?;
         let name = source.revision().trim_start_matches("refs/heads/");
+        let remote = checkout.remote_for(&source.repository())?;
+        let remote_tip = checkout.remote_commit(remote.as_deref().unwrap_or("origin"), name);
         let head = if checkout.has_commit(&source.synced) {
             Some(source.synced.clone())
         } else if ["", source.revision()].contains(&&*source.synced) {
             // Argo CD records no commit if it cannot render it.
-            let remote = checkout
-                .remote_for(&source.repository())?
-                .unwrap_or_else(|| "origin".into());
-            let names = if name == "HEAD" {
-                vec![name, "main", "master"]
-            } else {
-                vec![name]
-            };
-            names.iter().find_map(|name| {
-                git::query(
-                    checkout.root(),
-                    &[
-                        "rev-parse",
-                        "--verify",
-                        "--quiet",
-                        &format!("refs/remotes/{remote}/{name}"),
-                    ],
-                )
-                .ok()?
-            })
+            remote_tip.clone()
         } else {
             None
         };
@@ -101,6 +86,7 @@ impl AppHistory {
                 name: name.into(),
                 is_default: name == "HEAD",
             },
+            remote_tip,
             checkout,
             checkouts: Checkouts {
                 builds: checkouts.builds.leaving_schemas_out(),
@@ -130,7 +116,11 @@ impl AppHistory {
             .collect()
     }
 
-    fn log(&self, options: &[&str], paths: &[String]) -> Result<Vec<LoggedCommit>, SourceError> {
+    pub(super) fn log(
+        &self,
+        options: &[&str],
+        paths: &[String],
+    ) -> Result<Vec<LoggedCommit>, SourceError> {
         let mut args = [
             &[
                 "log",
@@ -161,7 +151,7 @@ impl AppHistory {
             .collect())
     }
 
-    fn is_in(&self, commit: &str, later: &str) -> bool {
+    pub(super) fn is_in(&self, commit: &str, later: &str) -> bool {
         self.checkout.has_commit(later)
             && git::run(
                 self.checkout.root(),

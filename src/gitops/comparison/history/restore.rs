@@ -178,6 +178,17 @@ impl Restoration<'_> {
         }
     }
 
+    /// Leaves each file as it is now that the goal can do without.
+    fn spare_files(&mut self) -> Result<(), SourceError> {
+        let restored = self.changed_parts().filter(|(_, part)| part.is_restored);
+        let restored = Vec::from_iter(restored.map(|(index, _)| index));
+        let files = restored.chunk_by(|(one, _), (other, _)| one == other);
+        for parts in files.take(MAX_BUILDS.saturating_sub(self.builds)) {
+            self.try_out(parts, false)?;
+        }
+        Ok(())
+    }
+
     /// Leaves a manifest in the file that it has moved to, so that it is restored there.
     fn follow_moves(&mut self) {
         let wanted = |is_removal: bool| {
@@ -203,8 +214,12 @@ impl Restoration<'_> {
 }
 
 impl AppHistory {
-    /// Returns the patch, with a note on all else that it has to take back.
-    pub(crate) fn restore(&mut self, revert: &Revert) -> Result<Patch, SourceError> {
+    /// Returns the patch, with a note on all else that it has to take back, and the objects in which
+    /// it mixes two versions.
+    pub(crate) fn restore(
+        &mut self,
+        revert: &Revert,
+    ) -> Result<(Patch, Vec<ObjectRef>), SourceError> {
         let refusal = |reason: String| SourceError::NotRevertible {
             commit: short_revision(&revert.commits.after),
             reason,
@@ -213,8 +228,8 @@ impl AppHistory {
         let open = |commit: &String| Tree::open(&root, &Version::Commit(commit.clone()));
         let trees = BeforeAfter::new(open(&revert.commits.before)?, open(&revert.commits.after)?);
         let fields = match &revert.scope {
-            RevertScope::Files => return self.restore_files(revert, &trees),
-            RevertScope::Commit => &[][..],
+            RevertScope::Files => return Ok((self.restore_files(revert, &trees)?, Vec::new())),
+            RevertScope::Build | RevertScope::Commit => &[][..],
             RevertScope::Fields(fields) => fields,
         };
         let built = self.build_at(&revert.commits.before)?;
@@ -276,7 +291,14 @@ impl AppHistory {
                 "the earlier files no longer give the earlier objects, so edit them by hand".into(),
             ));
         }
+        if revert.scope == RevertScope::Build {
+            restoration.spare_files()?;
+        }
         let restored = restoration.build()?.unwrap_or_default();
+        let mixed = match &current {
+            Some(current) if !fields.is_empty() => mixed_objects(&restored, [&objects, current]),
+            _ => Vec::new(),
+        };
         let also = match current {
             Some(current) if !fields.is_empty() => {
                 other_objects(fields, BeforeAfter::new(&current, &restored))
@@ -297,7 +319,7 @@ impl AppHistory {
                 join_truncated(&Vec::from_iter(also), MAX_NAMES)
             )
         }));
-        Ok(patch)
+        Ok((patch, mixed))
     }
 
     /// Restores all that the Application reads, which needs no build.
@@ -344,7 +366,7 @@ impl AppHistory {
         Ok(files)
     }
 
-    fn differing(
+    pub(super) fn differing(
         &self,
         commits: &[String],
         paths: &[String],
@@ -387,6 +409,15 @@ fn later_files(
         .map(|((file, _), _)| &restoration.files[file])
         .map(|(name, _)| name.clone())
         .collect()
+}
+
+/// Returns the objects whose manifests are those of neither version.
+fn mixed_objects(restored: &Rendered, versions: [&Rendered; 2]) -> Vec<ObjectRef> {
+    let is_mixed = |object: &&ObjectRef| {
+        let manifest = |objects| value_in(objects, object, &FieldPath::default());
+        !versions.map(manifest).contains(&manifest(restored))
+    };
+    restored.keys().filter(is_mixed).cloned().collect()
 }
 
 /// Returns the objects that change although they are not wanted.

@@ -16,6 +16,7 @@ use crate::{
             rules::{openshift::olm, storage::lvms},
         },
         upgrades::node_update,
+        volumes::expansion,
     },
     inventory::Inventory,
     text::shell_words,
@@ -101,7 +102,13 @@ fn facts_for(cx: &Context<'_>, finding: &Finding) -> Option<Vec<Fact>> {
         causes::DISK_FULL | causes::VOLUME_FILLING_UP | causes::RESIZE_FAILED => {
             let namespace = &finding.object.key.namespace;
             let name = finding.facts.get("claim")?;
-            let class = inventory.claims.find(namespace, name)?.class_name()?;
+            let pvc = inventory.claims.find(namespace, name)?;
+            if finding.runbook != causes::RESIZE_FAILED
+                && let Some(state) = expansion::pending(inventory, pvc)
+            {
+                return Some(vec![("expansion", state)]);
+            }
+            let class = pvc.class_name()?;
             let is_fixed = !inventory.classes.find("", class)?.expandable;
             is_fixed.then(|| vec![("fixed_class", class.to_string())])
         }

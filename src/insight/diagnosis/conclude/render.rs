@@ -216,6 +216,7 @@ fn fix(cx: &Context<'_>, finding: &Finding, runbook: &Runbook) -> Fix {
     if let Some(path) = facts.get("path")
         && runbook.via == Via::Git
         && !runbook.elsewhere
+        && !facts.contains_key("expansion")
         && is_specific
     {
         let app = facts.get("app").map_or("", String::as_str);

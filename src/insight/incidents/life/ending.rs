@@ -455,6 +455,13 @@ impl IncidentLog {
                     let since = since.filter(|since| *since >= episode.seen);
                     episode.seen = since.unwrap_or(episode.seen);
                     episode.ended = Some(since.unwrap_or(absent).max(episode.seen));
+                    let fix = episode.tracking.fix.take();
+                    let fix = fix.filter(|fix| {
+                        ending == Some(Ending::Repaired)
+                            && fix.is_synced(inventory)
+                            && episode.broken_by.as_ref() != Some(&fix.id)
+                    });
+                    episode.repaired_by = fix.map(|fix| fix.id);
                     episode.ended_after = last_change(inventory, actions, episode);
                     episode.ending = ending;
                     episode.evidence = stored_text(&evidence);

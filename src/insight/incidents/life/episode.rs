@@ -6,11 +6,15 @@ use serde::{Deserialize, Serialize};
 
 use super::{bell::Urgency, snooze::Snooze};
 use crate::{
-    domain::{Conditions, Key, Kind, Object, ObjectRef, Time, distinct},
+    domain::{
+        Conditions, Key, Kind, Object, ObjectRef, Time, declared::manifest::without_hash, distinct,
+    },
     insight::{
+        commits::{GitTrace, commit_remark},
         diagnosis::causes,
         health::crashes::Crash,
         incidents::types::{Incident, Severity, is_known_cause},
+        repair::FixCommit,
         volumes::{
             keeping::is_kept,
             released::{former_pvc, predecessors},
@@ -48,8 +52,14 @@ pub(super) fn stored_text(text: &str) -> String {
     fit(&Masked::message(text), MAX_TEXT)
 }
 
-/// Returns the workload of a pod, the CronJob of a Job, or else the object. Pods and Jobs come and go.
+/// Returns the workload of a pod, the CronJob of a Job, the generator of a ConfigMap or Secret, or else the
+/// object. Pods, Jobs and generated objects come and go.
 pub(crate) fn lasting(inventory: &Inventory, object: &ObjectRef) -> ObjectRef {
+    if matches!(&*object.kind, "ConfigMap" | "Secret")
+        && let Some(generator) = without_hash(&object.key.name)
+    {
+        return ObjectRef::new(&object.kind, &object.key.namespace, generator);
+    }
     let object = inventory.workload_of(object);
     let Some(Object::Job(job)) = inventory.object(&object) else {
         return object;
@@ -106,6 +116,12 @@ pub(crate) struct Episode {
     pub ended: Option<Time>,
     /// The last change to its objects before it ended, if one was seen.
     pub ended_after: Option<String>,
+    /// The ID of the commit that caused it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub broken_by: Option<String>,
+    /// The ID of the commit that addressed it, and was synced before it was repaired.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub repaired_by: Option<String>,
     /// Whether it has turned out to be a part of another incident.
     pub merged: bool,
     /// When it was last known to go on. If that is long before `ended`, it ended in between.
@@ -152,6 +168,10 @@ pub(crate) struct Tracking {
     pub absent: Option<Time>,
     /// What it waits for to end, while it is absent.
     pub awaited: Option<String>,
+    /// The last commit that was seen to address it.
+    pub fix: Option<FixCommit>,
+    /// When the commit that a scan blames was made or synced, whichever is earlier.
+    pub(super) blamed_at: Option<Time>,
     /// The last cause that a scan knew.
     pub(super) cause: Option<String>,
     /// Whether the cause in its title is unknown, or only in an old log.
@@ -265,6 +285,17 @@ impl Episode {
         }
     }
 
+    /// Notes the commits that Git shows. The title leaves them out, because it may outlast them.
+    pub(super) fn add_trace(&mut self, incident: &Incident, trace: &GitTrace) {
+        self.tracking.fix.clone_from(&trace.fix);
+        let Some(commit) = &trace.commit else { return };
+        if let Some(title) = incident.title.strip_suffix(&commit_remark(&commit.id)) {
+            self.title = stored_text(title);
+            self.broken_by = Some(commit.id.clone());
+            self.tracking.blamed_at = Some(commit.at.min(commit.deployed));
+        }
+    }
+
     /// Returns an episode that a comparison has shown, and that no scan finds.
     pub(super) fn unseen(object: &ObjectRef, cause: &str, title: &str, period: [Time; 2]) -> Self {
         let [began, seen] = period;
@@ -342,7 +373,9 @@ impl Episode {
 
     /// Takes over what a later scan says. It keeps its start and its worst cause.
     pub(super) fn follow(&mut self, current: Self) {
-        let is_as_grave = current.gravity() >= self.gravity();
+        // The stages of a repair have symptoms of their own.
+        let is_as_grave = current.gravity() >= self.gravity()
+            && (self.tracking.fix.is_none() || current.has_volumes() || self.is_like(&current));
         let has_more_at_risk = current
             .volumes
             .keys()
@@ -356,6 +389,11 @@ impl Episode {
             own.is_vague = found.is_vague;
             own.blocked.clear();
         }
+        // A commit that came after the first symptom is never its cause.
+        if self.broken_by.is_none() && found.blamed_at.is_some_and(|at| at <= self.noticed) {
+            self.broken_by = current.broken_by;
+        }
+        own.fix = found.fix.or(own.fix.take());
         own.absent = None;
         own.awaited = None;
         own.cause = found.cause.or(own.cause.take());
@@ -384,12 +422,22 @@ impl Episode {
     pub(super) fn reopen(&mut self) {
         self.ended = None;
         self.ended_after = None;
+        self.repaired_by = None;
         self.ending = None;
         self.evidence.clear();
     }
 
-    /// Returns its title, with the number of its crashes or failed Jobs.
+    /// Returns its title, with the number of its crashes or failed Jobs, and the commit that caused it.
     pub(crate) fn headline(&self) -> String {
+        self.counted_title()
+            + &self
+                .broken_by
+                .as_deref()
+                .map(commit_remark)
+                .unwrap_or_default()
+    }
+
+    fn counted_title(&self) -> String {
         let is_own_title = [" crashed", " failed", " restarted"]
             .iter()
             .any(|verb| self.title.ends_with(verb));

@@ -86,6 +86,15 @@ impl Episode {
             && whole.blocks(self)
     }
 
+    /// Whether it comes of the repair of another episode, as when a PVC is deleted so that it can be created again.
+    fn is_stage_of(&self, repaired: &Self) -> bool {
+        repaired.tracking.fix.as_ref().is_some_and(|fix| {
+            let mut objects = fix.objects.iter().chain([&fix.app]);
+            self.volumes.is_empty()
+                && (repaired.blocks(self) || objects.any(|object| self.is_about(object)))
+        })
+    }
+
     /// Takes over since when an earlier episode has been held back.
     fn continue_held(&mut self, earlier: &Self) {
         self.noticed = earlier.noticed;
@@ -213,7 +222,9 @@ impl IncidentLog {
         let mut unmatched = Vec::from_iter(open);
         let same: fn(&Found, &Episode) -> Option<String> = |_, known| Some(known.id.clone());
         let related = |found: &Found, known: &Episode| {
-            let related = found.values().filter(|next| next.is_related(known));
+            let related = found
+                .values()
+                .filter(|next| next.is_related(known) || next.is_stage_of(known));
             let best = related.max_by_key(|next| next.is_like(known));
             best.map(|next| next.id.clone())
         };
@@ -322,6 +333,9 @@ impl IncidentLog {
             }
             let diagnosis = scan.diagnoses.get(&incident.subject);
             let cause = diagnosis.and_then(|diagnosis| diagnosis.first());
+            if let Some(trace) = diagnosis.and_then(|diagnosis| diagnosis.trace.as_ref()) {
+                episode.add_trace(incident, trace);
+            }
             episode.tracking.is_vague |= cause.is_some_and(|cause| is_past(inventory, cause));
             if incident.cause == causes::NODE_RETURNED
                 || cause.is_some_and(|cause| is_recovering(inventory, profile, cause))

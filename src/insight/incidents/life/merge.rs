@@ -41,6 +41,8 @@ impl Episode {
         self.snooze = snoozes.max_by_key(|snooze| snooze.at);
         self.began = self.began.min(other.began);
         self.noticed = self.noticed.min(other.noticed);
+        self.broken_by = self.broken_by.take().or(other.broken_by);
+        self.repaired_by = self.repaired_by.take().or(other.repaired_by);
         self.new &= other.new;
         self.count = self.count.max(other.count);
         self.acknowledged = self.acknowledged.or(other.acknowledged);

@@ -59,9 +59,9 @@ pub(crate) fn is_recovering(inventory: &Inventory, profile: &Profile, cause: &Ca
 /// Whether the sources that would show an incident are being read.
 pub(crate) fn can_be_seen(inventory: &Inventory, episode: &Episode) -> bool {
     let record = inventory.read_record();
-    episode
-        .objects()
-        .iter()
+    let [root, subject] = &episode.objects();
+    [root, subject]
+        .into_iter()
         .all(|object| match Kind::parse(&object.kind) {
             _ if is_alert(object) => {
                 inventory.monitoring().alerts.is_some()
@@ -70,6 +70,8 @@ pub(crate) fn can_be_seen(inventory: &Inventory, episode: &Episode) -> bool {
                         .servers()
                         .all(|(_, status)| matches!(status.state, SourceState::Live(_)))
             }
+            // Its users show whether it is at fault. Its name may be that of a generator.
+            _ if matches!(&*object.kind, "ConfigMap" | "Secret") && object != subject => true,
             Some(Kind::App) => record.is_complete() && !inventory.apps.is_empty(),
             Some(kind) => {
                 record.of_cluster().next().is_none()
@@ -105,12 +107,16 @@ pub(super) fn is_changing(
             .any(|found| found.on_its_way)
 }
 
-/// Describes the last change to the objects of an incident since it was noticed.
+/// Describes the fix of an incident, or else the last change to its objects since it was noticed.
 pub(super) fn last_change(
     inventory: &Inventory,
     actions: &[TimedChange],
     episode: &Episode,
 ) -> Option<String> {
+    let sync_of = |commit: &str| format!("the sync of commit {}", short_revision(commit));
+    if let Some(commit) = &episode.repaired_by {
+        return Some(sync_of(commit));
+    }
     let own = episode.objects();
     let apps = own
         .iter()
@@ -127,12 +133,7 @@ pub(super) fn last_change(
         app.history
             .iter()
             .max_by_key(|sync| sync.at)
-            .and_then(|sync| {
-                Some((
-                    sync.at?,
-                    format!("the sync of commit {}", short_revision(&sync.revision)),
-                ))
-            })
+            .and_then(|sync| Some((sync.at?, sync_of(&sync.revision))))
     });
     let by_hand = actions
         .iter()

@@ -101,6 +101,8 @@ const OVERVIEW: Topic = Topic {
         Act::Snooze,
         Act::History,
         Act::Restore,
+        Act::Pull,
+        Act::Push,
     ]),
 };
 const TABLE: Topic = Topic {
@@ -146,6 +148,7 @@ const FIX: Topic = Topic {
         Act::FixValue,
         Act::FixEdit,
         Act::FixFetch,
+        Act::FixMessage,
         Act::FixCommit,
         Act::FixPush,
         Act::FixRefresh,

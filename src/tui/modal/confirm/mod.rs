@@ -25,7 +25,7 @@ use crate::{
     tui::{
         app::App,
         channel::Job,
-        fix,
+        checkout, fix,
         modal::operation::{
             pause::{self, PauseOffer},
             state::LeftChange,
@@ -204,9 +204,13 @@ fn confirmation<'a>(app: &'a App, answer: &'a ConfirmInput, shown: Time) -> Conf
     }
 }
 
-/// Opens the dialog.
+/// Opens the dialog. A refresh or a pull of the user's own needs none.
 pub(crate) fn open(app: &mut App, change: Change, opener: Opener) {
     let dialog = ConfirmDialog::new(app, change, opener);
+    let is_typed = dialog.change.summary().is_typed;
+    if !is_typed && !app.requests.is_open() && dialog.change.runs_unasked(&app.glass, app.now) {
+        return submit(app, dialog);
+    }
     show(app, dialog);
 }
 
@@ -398,6 +402,6 @@ fn confirm(app: &mut App, mut dialog: Box<ConfirmDialog>) {
             operation::execute(app, *plan, opener.into_detour());
         }
         (AuthorizedWork::Git(plan), Opener::Fix(id)) => fix::update::execute(app, id, *plan),
-        (AuthorizedWork::Git(_), _) => app.notify("nothing was changed: its fix is not open"),
+        (AuthorizedWork::Git(plan), _) => checkout::update::execute(app, plan),
     }
 }

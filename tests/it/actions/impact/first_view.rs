@@ -228,6 +228,21 @@ fn a_pod_that_comes_back_takes_y_without_the_glass() {
 }
 
 #[test]
+fn copying_out_of_a_pod_needs_no_glass_but_copying_into_it_does() {
+    let cluster = Cluster {
+        pvcs: vec![Data::Unsaved],
+        deletes_pvcs: true,
+        controller: "StatefulSet",
+        has_empty_dir: false,
+        raises_tiers: false,
+    };
+    let (mut app, out) = cluster.ask("oc cp db/pg-0:/tmp/dump.sql dump.sql");
+    assert!(!out.contains("Reason?") && confirm(&mut app, ""), "{out}");
+    let (_, into) = cluster.ask("oc cp dump.sql db/pg-0:/tmp/dump.sql");
+    assert!(into.contains("Reason?"), "{into}");
+}
+
+#[test]
 fn a_drain_of_the_only_node_does_not_blame_the_others() {
     let status = json!({"allocatable": {"cpu": "2", "memory": "4Gi", "pods": "10"}, "conditions": [{"type": "Ready", "status": "True"}]});
     let containers = json!([{"name": "app", "resources": {"requests": {"cpu": "1"}}}]);

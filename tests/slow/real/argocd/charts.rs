@@ -62,17 +62,16 @@ async fn fix_the_selector(layout: fn(&ChartRepository, &str) -> [(&'static str, 
         screen.wait("p pushes");
         screen.send("p");
         screen.proceed();
-        screen.wait("r refreshes");
+        screen.wait("has not seen it");
         screen.send("r");
-        screen.proceed();
-        screen.wait("s syncs");
+        screen.wait("syncs only by hand");
         screen.send("s");
         screen.wait("enter review");
         screen.send("\r");
         // Neither the push nor this sync deletes anything, so the glass stays closed.
         screen.proceed();
         screen.wait("Argo CD app shop synced");
-        screen.wait_tray("Incident ● resolved");
+        screen.wait_tray("Works ● the incident is resolved");
     });
     let service = app.live("services", "web").await.unwrap();
     assert_eq!(service["spec"]["selector"], json!({"app": "web"}));

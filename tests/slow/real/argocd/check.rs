@@ -63,7 +63,8 @@ pub(super) async fn define_widgets(argo: &ArgoCd) {
         json!({"name": {"type": "string"}, "shape": {"type": "string", "default": "round"}}),
     );
     let schema = object(
-        json!({"spec": object(json!({"size": {"type": "integer"}, "parts": {"type": "array", "items": part}}))}),
+        json!({"spec": object(json!({"size": {"type": "integer"}, "parts": {"type": "array", "items": part},
+            "nodeSelector": {"type": "object", "additionalProperties": {"type": "string"}}}))}),
     );
     let version = json!({"name": "v1", "served": true, "storage": true, "schema": {"openAPIV3Schema": schema}});
     argo.patch(

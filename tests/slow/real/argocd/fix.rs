@@ -101,18 +101,17 @@ async fn a_wrong_selector_in_a_kustomize_base_is_fixed_from_the_console() {
         screen.send("p");
         screen.proceed();
         // Nothing tells this Argo CD about a push.
-        screen.wait("r refreshes");
-        assert!(screen.text().contains("not resolved yet"));
+        screen.wait("has not seen it");
+        assert!(screen.text().contains("· not yet"));
         screen.send("r");
-        screen.proceed();
-        screen.wait("s syncs");
+        screen.wait("syncs only by hand");
         screen.send("s");
         screen.wait("enter review");
         screen.send("\r");
         // Neither the push nor this sync deletes anything, so the glass stays closed.
         screen.proceed();
         screen.wait("Argo CD app shop synced");
-        screen.wait_tray("Incident ● resolved");
+        screen.wait_tray("Works ● the incident is resolved");
         screen.send("W");
         screen.wait("append it");
         screen.send(BREAK);

@@ -127,7 +127,7 @@ async fn an_earlier_commit_that_removes_a_pvc_needs_the_override() {
     block_in_place(|| {
         screen.wait("lose the data of shop");
         screen.proceed();
-        screen.wait("r refreshes");
+        screen.wait("has not seen it");
     });
     app.refresh().await;
     until("the prune that was shown", async || {

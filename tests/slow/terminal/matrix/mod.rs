@@ -32,6 +32,8 @@ impl Action {
             || matches!(
                 self.entry,
                 "sync …"
+                    | "run it once now"
+                    | "unpause"
                     | "snapshot the VM"
                     | "take a snapshot"
                     | "keep this volume"
@@ -111,7 +113,6 @@ matrix! {
     approve_install_plan: InstallPlan, "approve the InstallPlan" => "OLM";
     refresh_secret: ExternalSecret, "refresh from the store" => "force-sync";
     renew_certificate: Certificate, "renew the certificate" => "cert-manager";
-    app_refresh: App, "refresh";
     app_hard_refresh: App, "hard refresh";
     app_sync: App, "sync …";
     app_rollback: App, "roll back …";

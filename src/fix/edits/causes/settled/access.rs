@@ -2,10 +2,11 @@
 
 use serde_json::json;
 
-use super::{Case, Remedy, files::Mounted, nth};
+use super::{Case, Remedy, files::Mounted, nth, user};
 use crate::{
     domain::{edit::FieldPath, json::items},
     fix::edits::target::{append, set},
+    insight::diagnosis::causes,
 };
 
 const UNPRIVILEGED_PORT_START: &str = "net.ipv4.ip_unprivileged_port_start";
@@ -78,7 +79,17 @@ pub(super) fn chown(case: &Case<'_>) -> Option<Vec<Remedy>> {
 
 pub(super) fn capability(case: &Case<'_>) -> Option<Vec<Remedy>> {
     let container = case.container()?;
-    let capability = case.fact("capability")?;
+    let capability = match case.fact("capability") {
+        Some(capability) => capability,
+        // Only root can use a capability that is added.
+        None if case.cause.runbook == causes::ENTRYPOINT_CANNOT_SWITCH_USER
+            && user::declared(case, "runAsUser").is_none_or(|uid| uid == 0)
+            && !items(&container.spec["securityContext"]["capabilities"]["drop"]).is_empty() =>
+        {
+            "SETUID"
+        }
+        None => return None,
+    };
     let path = container.field(&["securityContext", "capabilities", "add"]);
     // A program that changes the owner of its files or its group goes on to change its user.
     let needed = match capability {

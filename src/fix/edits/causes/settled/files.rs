@@ -10,7 +10,7 @@ use crate::{
         repo_path::{file_name, parent},
     },
     fix::edits::{
-        target::{append, set},
+        target::{append, remove, set},
         template::TemplateContainer,
     },
 };
@@ -310,4 +310,39 @@ fn empty_dir(
             json!({"name": name, "emptyDir": source}),
         ),
     ]
+}
+
+/// Keeps the first of two volumes that name one PVC, and mounts it in place of the second.
+pub(super) fn one_volume(case: &Case<'_>) -> Option<Vec<Remedy>> {
+    let (kept, dropped) = (case.fact("first")?, case.fact("second")?);
+    let volume = |name| case.target.pod_field(&["volumes"]).item("name", name);
+    let is_read_only =
+        |name| case.target.at(&volume(name))["persistentVolumeClaim"]["readOnly"] == true;
+    let (kept, dropped) = if is_read_only(kept) {
+        (dropped, kept)
+    } else {
+        (kept, dropped)
+    };
+    let mut edits = vec![remove(volume(dropped))];
+    for container in case.target.containers() {
+        for mount in container
+            .mounts()
+            .iter()
+            .filter(|mount| mount["name"] == dropped)
+        {
+            let path = container
+                .field(&["volumeMounts"])
+                .item("mountPath", text(&mount["mountPath"]));
+            edits.push(set(path.clone().keys(&["name"]), kept));
+            if is_read_only(dropped) {
+                edits.push(set(path.keys(&["readOnly"]), true));
+            }
+        }
+    }
+    let summary = format!(
+        "Mount PVC {} of {} through one volume",
+        case.fact("claim")?,
+        case.target.name()
+    );
+    Some(vec![Remedy::new(summary, edits)])
 }

@@ -7,6 +7,7 @@ mod files;
 mod process;
 mod references;
 mod replicas;
+mod user;
 mod words;
 
 use serde_json::Value;
@@ -76,6 +77,8 @@ struct Remedy {
     notes: Vec<String>,
     /// Whether the evidence only allows for it, so that the user has to choose it.
     is_open: bool,
+    /// See [`Proposal::is_guess`].
+    is_guess: bool,
 }
 
 impl Remedy {
@@ -85,6 +88,7 @@ impl Remedy {
             edits,
             notes: Vec::new(),
             is_open: false,
+            is_guess: false,
         }
     }
 
@@ -143,7 +147,10 @@ fn rule(runbook: &str) -> Option<Rule> {
         causes::SCRIPT_NOT_EXECUTABLE => access::executable,
         causes::FILE_MODE_TOO_STRICT => access::readable,
         causes::CHOWN_WITHOUT_ROOT => access::chown,
-        causes::CAPABILITY_MISSING => access::capability,
+        causes::CAPABILITY_MISSING | causes::ENTRYPOINT_CANNOT_SWITCH_USER => access::capability,
+        causes::RUN_AS_NONROOT_VIOLATION => user::non_root,
+        causes::PERMISSION_DENIED_VOLUME | causes::INSIDE_VOLUME_OWNER => user::fs_group,
+        causes::PVC_IN_TWO_VOLUMES => files::one_volume,
         causes::PORT_BIND_PERMISSION => access::low_port,
         causes::TOKEN_NOT_MOUNTED => access::token,
         causes::RBAC_WRONG_SUBJECT => access::subject,
@@ -221,6 +228,7 @@ fn offer(case: &Case<'_>, changes: Vec<Remedy>) -> Result<Proposal, NoFix> {
         let reason = format!("{finding}{stop} {why}");
         let mut proposal = case.target.propose(change.summary, reason, change.edits)?;
         proposal.notes.extend(change.notes);
+        proposal.is_guess = change.is_guess;
         options.push(proposal);
     }
     let question = format!("the evidence does not settle the fix: {finding}");

@@ -7,6 +7,7 @@ use super::deletion::{self, live_options};
 use crate::{
     domain::{
         App, AppResource, AppVia, Kind, Object, ObjectRef, SyncStatus, Workload,
+        declared::manifest::is_regenerated_as,
         fate::{Desired, Fate, ObjectOptions, Recreation, Step, SyncFlags, SyncPolicy, fate},
     },
     gate::{
@@ -121,9 +122,15 @@ impl<'a> Deploy<'a> {
         })
     }
 
-    /// The resources that are no longer in Git and that a prune deletes.
+    /// The resources that are no longer in Git and that a prune deletes. To replace a generated
+    /// ConfigMap or Secret is an edit.
     pub(super) fn to_prune(&self, cx: &ImpactContext<'_>) -> impl Iterator<Item = &'a AppResource> {
-        self.prunable(cx).filter(|resource| resource.prune)
+        let is_regenerated = |old: &AppResource| {
+            let mut in_git = self.without_hooks().filter(|new| !new.prune);
+            in_git.any(|new| is_regenerated_as(&old.reference(), &new.reference()))
+        };
+        self.prunable(cx)
+            .filter(move |resource| resource.prune && !is_regenerated(resource))
     }
 
     fn may_change(&self, resource: &AppResource) -> bool {

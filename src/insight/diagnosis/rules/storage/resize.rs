@@ -4,20 +4,23 @@ use std::sync::Arc;
 
 use crate::{
     domain::{Claim, Condition, ConditionStatus, Conditions, Event, ObjectRef, Workload, bytes},
-    insight::diagnosis::{
-        Evidence, causes, confidence,
-        engine::{
-            comparison::Comparison,
-            context::Context,
-            findings::Finding,
-            signal::{Signal, field},
+    insight::{
+        diagnosis::{
+            Evidence, causes, confidence,
+            engine::{
+                comparison::Comparison,
+                context::Context,
+                findings::Finding,
+                signal::{Signal, field},
+            },
+            logs::csi::{self, Operation},
+            lookup::{conditions, csi_drivers, workloads::counts},
+            rules::{
+                self,
+                storage::{controller, driver_log::Request, pv_spec},
+            },
         },
-        logs::csi::{self, Operation},
-        lookup::{conditions, csi_drivers, workloads::counts},
-        rules::{
-            self,
-            storage::{controller, driver_log::Request, pv_spec},
-        },
+        trends::age_remark,
     },
 };
 
@@ -32,15 +35,20 @@ pub(crate) fn full(cx: &mut Context<'_>, claim: &Claim, object: &ObjectRef) {
         return;
     };
     let share = usage.share().unwrap_or_default();
+    let age = age_remark(usage.at, cx.input.now);
     let thresholds = &cx.input.profile.thresholds;
     cx.expect(
         share < thresholds.storage_critical,
         "the volume has free space",
         "the volume is full or nearly full",
-        format!("{:.0}% used", share * 100.0),
+        format!("{:.0}% used{age}", share * 100.0),
     );
     if share >= thresholds.storage_critical {
-        let text = format!("{} of {} used", bytes(usage.used), bytes(usage.capacity));
+        let text = format!(
+            "{} of {} used{age}",
+            bytes(usage.used),
+            bytes(usage.capacity)
+        );
         let used = field(object, "kubelet stats/summary", text);
         let values = Comparison::exceeds(&used, share, FULL);
         let level = if values.is_some() {

@@ -122,6 +122,23 @@ async fn a_path_is_corrected_before_the_push(argo: &ArgoCd) {
         run.stdout.contains("-- object.yaml\n+- objects.yaml\n"),
         "{run:?}"
     );
+    let run = shop.site.redbutton("check").await;
+    let title = "→ Correct the path object.yaml to objects.yaml";
+    assert!(run.stdout.contains(title), "{run:?}");
+}
+
+async fn a_way_back_does_not_empty_a_selector(argo: &ArgoCd) {
+    let mut shop = Shop::deployed(argo, "selector", &[web()]).await;
+    let expression = json!({"key": "disk", "operator": "Exists"});
+    for selector in [
+        json!({"matchExpressions": [expression]}),
+        json!({"matchLabels": {"disk": "fast"}}),
+    ] {
+        shop.push_objects(&[web(), widget(&json!({"nodeSelector": selector}))])
+            .await;
+    }
+    let texts = [NO_DEFAULT, "empties nodeSelector of Widget one"];
+    shop.says("fix app/NS", &texts).await;
 }
 
 async fn without_helm_the_files_return_to_the_last_sync(argo: &ArgoCd) {
@@ -355,7 +372,11 @@ async fn a_later_host_that_works_stays_in_a_restored_object(argo: &ArgoCd) {
     let expected = yaml(&objects(&[("web", 80), ("wiki", 80)]));
     shop.writes(
         "ing/NS/web --choice 2",
-        &["Fix: Take back", "Passed: what runs"],
+        &[
+            "Fix: Take back",
+            "mixes two versions of Ingress web",
+            "!drops",
+        ],
         &[(OBJECTS, &expected)],
     )
     .await;
@@ -506,6 +527,7 @@ async fn each_kind_of_broken_push_gets_its_patch() {
         a_warning_about_a_later_object_is_only_a_note(&argo).boxed_local(),
         a_path_is_corrected_unless_that_prunes(&argo).boxed_local(),
         a_path_is_corrected_before_the_push(&argo).boxed_local(),
+        a_way_back_does_not_empty_a_selector(&argo).boxed_local(),
         without_helm_the_files_return_to_the_last_sync(&argo).boxed_local(),
         a_file_that_is_not_listed_is_added(&argo).boxed_local(),
         a_wrong_path_in_an_application_is_found_in_its_parent(&argo).boxed_local(),
