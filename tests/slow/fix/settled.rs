@@ -30,7 +30,7 @@ fn variable(cluster: Cluster, name: &str, value: &str) -> Cluster {
 }
 
 /// Changes the pod spec of `web`, in its templates and its pod.
-fn pod_spec(cluster: Cluster, spec: &Value) -> Cluster {
+pub fn pod_spec(cluster: Cluster, spec: &Value) -> Cluster {
     let template = json!({"spec": {"template": {"spec": spec}}});
     cluster
         .patch("Pod", "web-1-a", json!({"spec": spec}))
@@ -184,7 +184,7 @@ fn the_keys_of_a_secret_that_was_not_read_are_not_guessed() {
     deploy!(cluster, "Deployment/web").assert_no_fix(&WEB, "with --read-secrets");
 }
 
-fn missing_account(existing: &str) -> Cluster {
+pub fn missing_account(existing: &str) -> Cluster {
     let message = r#"Error creating: pods "web-1-" is forbidden: error looking up service account shop/storefrnt: serviceaccount "storefrnt" not found"#;
     let none = json!({"status": {"replicas": 0, "readyReplicas": 0}});
     pod_spec(
