@@ -6,6 +6,7 @@ mod day;
 mod faults;
 mod guard;
 mod inside;
+mod repairs;
 mod restarts;
 mod velero;
 mod volumes;
