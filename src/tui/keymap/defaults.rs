@@ -271,7 +271,7 @@ pub(super) const BINDINGS: &[Binding] = &[
         KeyScope::Everywhere,
         "pull",
         &["u"],
-        "fetch and fast-forward",
+        "pull the checkout",
     ),
     entry(
         Act::Push,
