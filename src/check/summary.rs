@@ -166,7 +166,8 @@ pub(super) fn describe(apps: &[AppSummary], whole_push: &[AppSummary]) -> String
         }
         apps
     };
-    let (apps, whole_push) = (&without_regenerated(apps), without_regenerated(whole_push));
+    let apps = &without_regenerated(apps);
+    let whole_push = without_regenerated(whole_push);
     let all = |list: fn(&AppSummary) -> &[String]| {
         Vec::from_iter(apps.iter().flat_map(list).map(String::as_str))
     };

@@ -318,7 +318,8 @@ impl Fixer {
             None if cannot_build(inventory, cause, app) => Wanted::BUILD,
             None => Wanted::Failure(failure.clone().into(), inventory.clone().into()),
         };
-        let (own, failure) = (app.clone(), failure.clone());
+        let own = app.clone();
+        let failure = failure.clone();
         let mut blamed = Vec::from_iter(
             trace
                 .defects

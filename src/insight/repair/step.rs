@@ -83,10 +83,8 @@ impl RepairStep {
             | Self::Terminate(_)
             | Self::RunCronJob(_) => return None,
         };
-        let (name, namespace) = (
-            shell_word(&object.key.name),
-            shell_word(&object.key.namespace),
-        );
+        let name = shell_word(&object.key.name);
+        let namespace = shell_word(&object.key.namespace);
         Some(format!("oc delete {kind} {name} -n {namespace}{options}"))
     }
 }

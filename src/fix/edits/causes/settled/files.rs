@@ -314,14 +314,15 @@ fn empty_dir(
 
 /// Keeps the first of two volumes that name one PVC, and mounts it in place of the second.
 pub(super) fn one_volume(case: &Case<'_>) -> Option<Vec<Remedy>> {
-    let (kept, dropped) = (case.fact("first")?, case.fact("second")?);
+    let first = case.fact("first")?;
+    let second = case.fact("second")?;
     let volume = |name| case.target.pod_field(&["volumes"]).item("name", name);
     let is_read_only =
         |name| case.target.at(&volume(name))["persistentVolumeClaim"]["readOnly"] == true;
-    let (kept, dropped) = if is_read_only(kept) {
-        (dropped, kept)
+    let (kept, dropped) = if is_read_only(first) {
+        (second, first)
     } else {
-        (kept, dropped)
+        (first, second)
     };
     let mut edits = vec![remove(volume(dropped))];
     for container in case.target.containers() {
