@@ -384,8 +384,8 @@ impl Screen {
             self.wait_absent("esc cancel");
         }
         let chosen = |text: &str| {
-            let mut lines = text.lines();
-            lines.find(|line| line.contains('▶')).map(str::to_owned)
+            let mut cells = text.split(['\n', '│']);
+            cells.find(|cell| cell.contains('▶')).map(str::to_owned)
         };
         for _ in 0..12 {
             let before = chosen(&self.text());
@@ -396,7 +396,7 @@ impl Screen {
                 break;
             }
             self.send(DOWN);
-            // Compare only the selected line, because the rest of the screen changes by itself.
+            // Compare only the selected entry, because the rest of the screen changes by itself.
             self.wait_until("another entry", |text| chosen(text) != before);
         }
         self.wait(&selected_entry);
