@@ -79,6 +79,7 @@ pub(crate) use proxmox::details::*;
 pub(crate) use proxmox::gap::*;
 pub use proxmox::guest::*;
 pub(crate) use proxmox::hardware::*;
+pub(crate) use proxmox::identity::*;
 pub(crate) use proxmox::lock::*;
 pub(crate) use proxmox::state::*;
 pub(crate) use proxmox::volume::*;

@@ -26,8 +26,8 @@ pub(crate) enum GuestBackup {
 pub(crate) enum BackupDefect {
     /// It is of a container and the guest is a VM, or the reverse.
     OtherType(GuestKind),
-    /// It is older than the VM, so the ID was reused.
-    EarlierGuest,
+    /// It is older than the guest, so the ID was reused.
+    EarlierGuest(GuestKind),
     /// It is still being written, or was interrupted.
     Unfinished,
     /// Proxmox Backup Server found it corrupt.
@@ -40,7 +40,8 @@ impl fmt::Display for BackupDefect {
         f.write_str(match self {
             Self::OtherType(GuestKind::Lxc) => "is of a container with the same ID",
             Self::OtherType(GuestKind::Qemu) => "is of a VM with the same ID",
-            Self::EarlierGuest => "is of an earlier VM with the same ID",
+            Self::EarlierGuest(GuestKind::Lxc) => "is of an earlier container with the same ID",
+            Self::EarlierGuest(GuestKind::Qemu) => "is of an earlier VM with the same ID",
             Self::Unfinished => "is unfinished",
             Self::VerificationFailed => "failed verification",
         })
@@ -103,11 +104,13 @@ impl Guest {
 
     /// Returns the reason why a backup listed under the guest's ID does not count.
     pub(crate) fn backup_defect(&self, backup: &Backup) -> Option<BackupDefect> {
-        let times = backup.at.zip(self.created());
+        let times = backup
+            .at
+            .zip(self.created.or_else(|| self.recorded_creation()));
         if let Some(kind) = backup.guest_kind().filter(|kind| *kind != self.kind) {
             Some(BackupDefect::OtherType(kind))
         } else if times.is_some_and(|(backed_up, created)| backed_up < created) {
-            Some(BackupDefect::EarlierGuest)
+            Some(BackupDefect::EarlierGuest(self.kind))
         } else if backup.size.is_some_and(|size| size <= UNFINISHED_SIZE) {
             Some(BackupDefect::Unfinished)
         } else if !matches!(&*backup.verified, "" | "ok") {
@@ -118,7 +121,7 @@ impl Guest {
     }
 
     /// When a VM was created, from `meta: creation-qemu=…,ctime=…`. Containers do not record it.
-    fn created(&self) -> Option<Time> {
+    fn recorded_creation(&self) -> Option<Time> {
         let (_, meta) = self.config.iter().find(|(key, _)| &**key == "meta")?;
         let mut parts = meta.split(',');
         let second = parts.find_map(|part| part.strip_prefix("ctime="))?;
@@ -314,7 +317,10 @@ mod tests {
             (backup("vm/100/x", 200, 1, ""), BackupDefect::Unfinished),
             (backup("ct/100/x", 200, 99, "ok"), container),
             (backup("vzdump-lxc-100-x.tar.zst", 200, 99, ""), container),
-            (backup("vm/100/x", 40, 99, ""), BackupDefect::EarlierGuest),
+            (
+                backup("vm/100/x", 40, 99, ""),
+                BackupDefect::EarlierGuest(GuestKind::Qemu),
+            ),
         ] {
             let mut guest = vm(100, vec![bad]);
             assert_eq!(guest.backup_status(), GuestBackup::Missing(Some(defect)));

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use crate::domain::{
-    Archive, Guest, Lookup, PackageUpdates, PhysicalDisk, PveNode, PveState, Text, ThinPool,
+    Archive, Guest, Lookup, PackageUpdates, PhysicalDisk, PveNode, PveState, Text, ThinPool, Time,
     ZfsPool,
 };
 
@@ -17,6 +17,9 @@ pub(crate) struct StoredDetails {
     /// By VMID. A guest with nothing to add has no entry.
     guests: BTreeMap<u32, StoredGuest>,
     storage_pools: BTreeMap<Text, Text>,
+    /// The storages that have `snapshot-as-volume-chain`.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    chained_storages: Vec<Text>,
     /// The UPID of each task, and the reason.
     unread_logs: Vec<(Text, Text)>,
 }
@@ -40,6 +43,8 @@ struct StoredGuest {
     unread_archive: Option<Text>,
     unread_backups: Option<Text>,
     archive: Archive,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    created: Option<Time>,
 }
 
 impl From<&PveNode> for StoredHost {
@@ -62,6 +67,7 @@ impl From<&Guest> for StoredGuest {
             unread_archive: guest.unread_archive.clone(),
             unread_backups: guest.unread_backups.clone(),
             archive: guest.archive.clone(),
+            created: guest.created,
         }
     }
 }
@@ -80,6 +86,10 @@ impl From<&PveState> for StoredDetails {
             .storages
             .iter()
             .filter_map(|storage| Some((storage.name.clone(), storage.pool.clone()?)));
+        let chained = state
+            .storages
+            .iter()
+            .filter(|storage| storage.chains_snapshots);
         let logs = state
             .tasks
             .iter()
@@ -90,6 +100,7 @@ impl From<&PveState> for StoredDetails {
                 .filter(|(_, guest)| *guest != StoredGuest::default())
                 .collect(),
             storage_pools: pools.collect(),
+            chained_storages: chained.map(|storage| storage.name.clone()).collect(),
             unread_logs: logs.collect(),
         }
     }
@@ -114,9 +125,11 @@ impl StoredDetails {
             guest.unread_archive = stored.unread_archive;
             guest.unread_backups = stored.unread_backups;
             guest.archive = stored.archive;
+            guest.created = stored.created;
         }
         for storage in &mut state.storages {
             storage.pool = self.storage_pools.get(&storage.name).cloned();
+            storage.chains_snapshots = self.chained_storages.contains(&storage.name);
         }
         let mut reasons = BTreeMap::from_iter(self.unread_logs);
         for task in &mut state.tasks {

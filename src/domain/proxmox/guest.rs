@@ -103,6 +103,9 @@ pub struct Guest {
     /// Why not all of its backups are known.
     #[serde(skip)]
     pub unread_backups: Option<Text>,
+    /// When a container with its ID was last created, if the task archive still has that.
+    #[serde(skip)]
+    pub created: Option<Time>,
     /// The volumes in its newest usable backup. They are read only if one may be missing.
     #[serde(skip)]
     pub archive: Archive,
@@ -252,6 +255,9 @@ pub struct PveStorage {
     /// The ZFS pool (`rpool`) or thin pool (`pve/data`) that holds its volumes.
     #[serde(skip)]
     pub pool: Option<Text>,
+    /// Whether it has `snapshot-as-volume-chain`.
+    #[serde(skip)]
+    pub chains_snapshots: bool,
 }
 
 /// A task.

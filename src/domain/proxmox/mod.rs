@@ -6,6 +6,7 @@ pub(super) mod details;
 pub(super) mod gap;
 pub(super) mod guest;
 pub(super) mod hardware;
+pub(super) mod identity;
 pub(super) mod lock;
 mod snapshot;
 pub(super) mod state;

@@ -143,12 +143,15 @@ impl GuestVolume {
 impl Archive {
     /// Parses the configuration file that `vzdump/extractconfig` returns.
     pub(crate) fn parse(file: &str) -> Self {
-        // sections hold snapshots and pending changes
-        let lines = file.lines().take_while(|line| !line.starts_with('['));
-        let entries = lines.filter_map(|line| line.split_once(':'));
-        let entries = entries.map(|(key, value)| (key, value.trim()));
-        Self::Volumes(GuestVolume::all_in(entries))
+        Self::Volumes(GuestVolume::all_in(entries_of(file)))
     }
+}
+
+/// Returns the entries of a configuration file, up to the sections of snapshots and pending changes.
+pub(super) fn entries_of(file: &str) -> impl Iterator<Item = (&str, &str)> {
+    let lines = file.lines().take_while(|line| !line.starts_with('['));
+    let entries = lines.filter_map(|line| line.split_once(':'));
+    entries.map(|(key, value)| (key, value.trim()))
 }
 
 impl Guest {

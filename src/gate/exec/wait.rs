@@ -15,6 +15,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 const REPEAT_INTERVAL: Duration = Duration::from_secs(10);
 /// How long a controller may retry an error before the wait has failed.
 const RETRY_TIMEOUT: Duration = Duration::from_secs(15);
+/// How long a guest is watched that a disk error had paused. Its next write may fail too.
+pub(in crate::gate) const RELAPSE_TIME: Duration = Duration::from_secs(8);
 /// The usual limit for a server that cannot be read.
 const UNREADABLE_TIMEOUT: Duration = Duration::from_secs(60);
 
@@ -139,6 +141,18 @@ impl<'a> Wait<'a> {
 
     fn has_timed_out(&self) -> bool {
         self.elapsed() >= *self.timeout.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Lets its time pass, and reports the states that `read` returns meanwhile.
+    pub(in crate::gate) async fn run_out<F: Future<Output = String>>(
+        &self,
+        read: impl Fn() -> F,
+    ) -> Result<(), Unfinished> {
+        let watched = self.until(|| async { Progress::<()>::Running(read().await) });
+        match watched.await {
+            Err(unfinished) if unfinished.end != WaitEnd::TimedOut => Err(unfinished),
+            _ => Ok(()),
+        }
     }
 
     /// Calls `read`, at least once, until it reports an end or a limit is reached.

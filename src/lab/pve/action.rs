@@ -183,10 +183,12 @@ impl GuestAction {
     /// Applies the action's effect to the guest.
     pub(super) fn apply(&self, guest: &mut Guest, now: i64) {
         guest.ha = self.ha_request(guest).or(guest.ha);
-        if !matches!(
-            self,
-            Self::Snapshot(_) | Self::DeleteSnapshot(_) | Self::Backup(_)
-        ) {
+        let stays_frozen = match self {
+            Self::Snapshot(_) | Self::DeleteSnapshot(_) | Self::Backup(_) => true,
+            Self::Resume => guest.quirks.fills_storage && guest.frozen == Some("io-error"),
+            _ => false,
+        };
+        if !stays_frozen {
             guest.frozen = None;
         }
         if guest.is_hibernated() {

@@ -7,9 +7,11 @@
 //! | `guest/ID/backup-corrupt`, `backup-unfinished`, `backup-of-other-type` | the guest's only backup has this defect |
 //! | `guest/ID/ha-STATE` | the guest is an HA resource in one of [`HA_STATES`] |
 //! | `guest/ID/start-failed` | the guest is stopped, and its start failed an hour ago |
+//! | `guest/ID/just-created` | a task has created the container two minutes ago |
 //! | `host/FAULT` | the host has a [`HostFault`] |
 //! | `host/open-shell` | a shell on the host is a running task |
 //! | `storage/NAME/offline`, `offline-for-long` | the storage cannot be activated; its statistics are still valid, or have expired |
+//! | `storage/NAME/volume-chain` | its configuration has `snapshot-as-volume-chain` |
 //! | `storage/NAME/slow/SECONDS` | listing its content takes this long |
 //! | `grant/PRIVILEGE`, `grant/PRIVILEGE/vms` | every account gets a role with the privilege on `/`, or on `/vms` |
 //! | `retention/KEEP/PROTECTED` | each storage keeps this many backups of a guest, and allows this many protected ones |
@@ -61,6 +63,8 @@ pub(super) struct Faults {
     pub host: BTreeSet<HostFault>,
     /// The storages that are offline, each with whether its statistics have expired.
     pub offline_storages: BTreeMap<String, bool>,
+    /// The storages that have `snapshot-as-volume-chain`.
+    pub volume_chains: BTreeSet<String>,
     /// The seconds that listing a storage takes.
     pub slow_storages: BTreeMap<String, u64>,
 }
@@ -119,6 +123,10 @@ impl Faults {
             [fault @ ("offline" | "offline-for-long")] => {
                 let has_expired = *fault != "offline";
                 self.offline_storages.insert(name.into(), has_expired);
+                true
+            }
+            ["volume-chain"] => {
+                self.volume_chains.insert(name.into());
                 true
             }
             ["slow", seconds] => {

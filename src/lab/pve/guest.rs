@@ -227,12 +227,17 @@ impl Guest {
         format!("{volume},size={size}G")
     }
 
+    pub(super) fn mac(&self) -> String {
+        let [.., high, low] = self.id.to_be_bytes();
+        format!("BC:24:11:2E:{high:02X}:{low:02X}")
+    }
+
     /// Returns the guest's configuration, including `digest`.
     pub(super) fn config(&self) -> Value {
         let mut config = if self.kind == "lxc" {
-            json!({"arch": "amd64", "ostype": "ubuntu", "hostname": self.name, "cores": self.cores, "memory": self.memory, "swap": 512, "rootfs": self.disk("raw", 20), "net0": format!("name=eth0,bridge=vmbr0,gw=172.16.100.1,ip={}/24,type=veth", self.address), "unprivileged": 1, "features": "nesting=1"})
+            json!({"arch": "amd64", "ostype": "ubuntu", "hostname": self.name, "cores": self.cores, "memory": self.memory, "swap": 512, "rootfs": self.disk("raw", 20), "net0": format!("name=eth0,bridge=vmbr0,gw=172.16.100.1,hwaddr={},ip={}/24,type=veth", self.mac(), self.address), "unprivileged": 1, "features": "nesting=1"})
         } else {
-            json!({"name": self.name, "sockets": 1, "cores": self.cores, "memory": self.memory.to_string(), "scsi0": self.disk("qcow2", 50), "net0": "virtio=BC:24:11:2E:C5:7F,bridge=vmbr0", "agent": "enabled=1", "boot": "order=scsi0;net0", "ostype": "l26"})
+            json!({"name": self.name, "sockets": 1, "cores": self.cores, "memory": self.memory.to_string(), "scsi0": self.disk("qcow2", 50), "net0": format!("virtio={},bridge=vmbr0", self.mac()), "agent": "enabled=1", "boot": "order=scsi0;net0", "ostype": "l26"})
         };
         for volume in &self.volumes {
             config[volume.key.as_str()] = json!(volume.entry(i64::MAX));

@@ -143,6 +143,10 @@ impl Host {
     pub(crate) fn inject(&mut self, path: &[&str]) -> bool {
         match path {
             ["guest", id, "start-failed"] => self.fail_start(id),
+            ["guest", id, "just-created"] => {
+                self.add_task("vzcreate", id, (120, 5), ("OK", &[]));
+                true
+            }
             ["host", "open-shell"] => {
                 self.add_task("vncshell", "", (60, 86_400), ("OK", &[]));
                 true

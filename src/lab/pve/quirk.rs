@@ -4,9 +4,11 @@
 //! |---|---|
 //! | `next-start-fails`, `start-warns` | its next start fails, or every start ends with a warning |
 //! | `ignores-shutdown` | a shutdown holds its lock file until it times out |
-//! | `fills-storage` | its backups run out of space |
+//! | `fills-storage` | its backups run out of space, and a disk error outlasts an unpause |
 //! | `on-directory` | its first volume is a raw image on a directory, without snapshots |
 //! | `twin-snapshots` | it gets the snapshots `alpha` and `beta`, both of the same second |
+//! | `snapshot-after-backup` | its only snapshot, `fresh`, is newer than its backups |
+//! | `recreated` | the same, and its backups are of an earlier guest with other MAC addresses |
 //! | `volume-included`, `volume-excluded` | it has always had a further volume, which backups include or skip |
 //! | `volume-included-late` | backups include that volume only from now on |
 //! | `volume-new`, `bind-mount` | it gets a volume that backups skip, or a container a bind mount |
@@ -24,6 +26,8 @@ pub(super) struct Quirks {
     pub ignores_shutdown: bool,
     pub fills_storage: bool,
     pub is_on_directory: bool,
+    /// When it took the ID of an earlier guest.
+    pub recreated_at: Option<i64>,
 }
 
 /// Gives a guest a fault. Returns whether it is one of these.
@@ -42,6 +46,14 @@ pub(super) fn inject(guest: &mut Guest, name: &str) -> bool {
                 vmstate: false,
             });
             guest.snapshots.extend(twins);
+        }
+        "snapshot-after-backup" | "recreated" => {
+            guest.quirks.recreated_at = (name == "recreated").then_some(now - 120);
+            guest.snapshots = vec![Snapshot {
+                name: "fresh".into(),
+                at: now - 60,
+                vmstate: false,
+            }];
         }
         "volume-included" => attach(guest, None, 0, Some(0)),
         "volume-excluded" => attach(guest, None, 0, None),

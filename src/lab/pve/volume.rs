@@ -50,6 +50,11 @@ impl Guest {
         if let Some(fields) = config.as_object_mut() {
             fields.remove("digest");
             fields.remove("lock");
+            if self.quirks.recreated_at.is_some_and(|since| at < since)
+                && let Some(Value::String(interface)) = fields.get_mut("net0")
+            {
+                *interface = interface.replace(&self.mac(), "BC:24:11:77:77:77");
+            }
             for volume in &self.volumes {
                 if volume.since <= at {
                     fields.insert(volume.key.clone(), json!(volume.entry(at)));

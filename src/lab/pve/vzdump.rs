@@ -5,6 +5,7 @@ use serde_json::{Value, json};
 
 use super::{
     action::GuestAction,
+    fault::Faults,
     guest::Guest,
     host::Host,
     request::PveRequest,
@@ -173,17 +174,16 @@ fn extract_config(guests: &[Guest], request: &PveRequest<'_>) -> PveResult {
 pub(super) fn storage_config(request: &PveRequest<'_>, rest: &[&str]) -> PveResult {
     let listed = storage::route(request, &[], &[])?;
     let mut rows = listed.as_array().into_iter().flatten();
-    let retention = request.faults.retention;
     match rest {
         [] => {
             let wanted = request.parameter("type");
             let rows = rows.filter(|row| wanted.is_none_or(|kind| row["type"] == kind));
-            Ok(rows.map(|row| config_row(row, retention)).collect())
+            Ok(rows.map(|row| config_row(row, &request.faults)).collect())
         }
         [name] => {
             request.require(&format!("/storage/{name}"), "Datastore.Allocate")?;
             let row = rows.find(|row| row["storage"] == *name);
-            row.map(|row| config_row(row, retention))
+            row.map(|row| config_row(row, &request.faults))
                 .ok_or_else(|| PveError::new(500, format!("storage '{name}' does not exist")))
         }
         _ => Err(PveError::not_implemented(request.method, rest)),
@@ -191,7 +191,7 @@ pub(super) fn storage_config(request: &PveRequest<'_>, rest: &[&str]) -> PveResu
 }
 
 /// Returns the configuration of a storage, given its status.
-fn config_row(status: &Value, retention: Option<Retention>) -> Value {
+fn config_row(status: &Value, faults: &Faults) -> Value {
     let mut row = json!({"storage": status["storage"], "type": status["type"], "content": status["content"], "digest": "7d1c0a9be4f3526870aa41c95be2d3f6081c47e9"});
     if status["shared"] == 1 {
         row["shared"] = json!(1);
@@ -202,9 +202,15 @@ fn config_row(status: &Value, retention: Option<Retention>) -> Value {
         Some("lvmthin") => (row["vgname"], row["thinpool"]) = (json!("pve"), json!("data")),
         _ => {}
     }
+    if faults
+        .volume_chains
+        .contains(status["storage"].as_str().unwrap_or_default())
+    {
+        row["snapshot-as-volume-chain"] = json!(1);
+    }
     let content = status["content"].as_str().unwrap_or_default();
     if content.contains("backup")
-        && let Some(retention) = retention
+        && let Some(retention) = faults.retention
     {
         row["prune-backups"] = json!(retention.prune_backups());
         row["max-protected-backups"] = json!(retention.max_protected);

@@ -23,7 +23,7 @@ const KEPT_CHANGES: usize = 5;
 pub(super) enum Answer {
     /// The name of the cluster and its quorum.
     Members(Text, Option<bool>),
-    StoragePools(BTreeMap<Text, Text>),
+    StorageSettings(BTreeMap<Text, hardware::StorageSettings>),
     /// The status of a host or a guest.
     Status(Value),
     Tasks(Vec<PveTask>),
@@ -63,7 +63,7 @@ impl Answer {
                 let (name, quorate) = translate::cluster(&data);
                 Self::Members(name, quorate)
             }
-            Part::StoragePools => Self::StoragePools(hardware::storage_pools(&data)),
+            Part::StorageSettings => Self::StorageSettings(hardware::storage_settings(&data)),
             Part::Host(_, part) => Self::of_host(part, &request.path, data, installation),
             Part::Storage { name, .. } => Self::Backups(Listing::new(name, &data, permissions)),
             Part::Guest(_, part) => Self::of_guest(*part, data, installation),
@@ -78,6 +78,7 @@ impl Answer {
                 let tasks = translate::tasks(installation, &data);
                 Self::Tasks(backup_tasks::decisive(&tasks))
             }
+            HostPart::Creations => Self::Tasks(translate::tasks(installation, &data)),
             HostPart::ZfsPools => Self::ZfsPools(hardware::zfs_pools(&data)),
             HostPart::ZfsDevices(_) => {
                 Self::ZfsDevices(hardware::bad_devices(&data), hardware::data_errors(&data))

@@ -15,7 +15,8 @@ use super::{
 };
 use crate::{
     domain::{
-        Guest, GuestState, Lookup, PveGap, PveNode, PveState, Text, distinct, join_truncated,
+        Guest, GuestKind, GuestState, Lookup, PveGap, PveNode, PveState, Text, Time, distinct,
+        join_truncated,
     },
     mask::Masked,
 };
@@ -30,9 +31,12 @@ pub(super) fn assemble(lists: &Lists, parts: &Schedule, reads: HostReads) -> Pve
     if let Some(Answer::Members(name, quorate)) = parts.answer(&Part::Members) {
         (state.cluster, state.quorate) = (name.clone(), *quorate);
     }
-    if let Some(Answer::StoragePools(pools)) = parts.answer(&Part::StoragePools) {
+    if let Some(Answer::StorageSettings(all)) = parts.answer(&Part::StorageSettings) {
         for storage in &mut state.storages {
-            storage.pool = pools.get(&storage.name).cloned();
+            if let Some(settings) = all.get(&storage.name) {
+                storage.pool.clone_from(&settings.pool);
+                storage.chains_snapshots = settings.chains_snapshots;
+            }
         }
     }
     for node in &mut state.nodes {
@@ -46,6 +50,7 @@ pub(super) fn assemble(lists: &Lists, parts: &Schedule, reads: HostReads) -> Pve
         complete_guest(guest, lists, parts);
     }
     mark_offline_storages(&mut state, parts);
+    add_creations(&mut state, parts);
     backups::assign(&mut state, parts);
     add_archived_tasks(&mut state, parts);
     add_logs(&mut state, parts);
@@ -159,6 +164,31 @@ fn apply_status(guest: &mut Guest, lists: &Lists, parts: &Schedule) -> Option<Te
         *guest = updated;
     }
     None
+}
+
+/// Gives each container the time of the task that created it. Its configuration does not record that.
+fn add_creations(state: &mut PveState, parts: &Schedule) {
+    let archives = state.nodes.iter().filter_map(|node| {
+        match parts.answer(&Part::Host(node.name.clone(), HostPart::Creations))? {
+            Answer::Tasks(tasks) => Some(tasks),
+            _ => None,
+        }
+    });
+    let mut created: BTreeMap<u32, Option<Time>> = BTreeMap::new();
+    for task in archives.flatten().chain(&state.tasks) {
+        if task.kind == "vzcreate"
+            && task.succeeded()
+            && let Ok(id) = task.about.parse()
+        {
+            let newest = created.entry(id).or_default();
+            *newest = task.started.max(*newest);
+        }
+    }
+    for guest in &mut state.guests {
+        if guest.kind == GuestKind::Lxc {
+            guest.created = created.get(&guest.id).copied().flatten();
+        }
+    }
 }
 
 /// The lists call a storage available until its statistics expire, after five minutes.

@@ -4,13 +4,16 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 
-use super::translate::{count, text};
+use super::{
+    fields::truthy,
+    translate::{count, text},
+};
 use crate::domain::{
     CompactSort, Fill, PackageUpdates, PhysicalDisk, Text, ThinPool, ZfsPool, json::items,
 };
 
-/// `/storage`: the pool of each storage on ZFS or LVM-thin.
-pub(super) fn storage_pools(data: &Value) -> BTreeMap<Text, Text> {
+/// `/storage`: the settings of each storage. Only one on ZFS or LVM-thin has a pool.
+pub(super) fn storage_settings(data: &Value) -> BTreeMap<Text, StorageSettings> {
     let pool = |row: &Value| -> Option<Text> {
         match row["type"].as_str()? {
             // It may name a dataset in the pool.
@@ -19,10 +22,19 @@ pub(super) fn storage_pools(data: &Value) -> BTreeMap<Text, Text> {
             _ => None,
         }
     };
-    items(data)
-        .iter()
-        .filter_map(|row| Some((text(&row["storage"]), pool(row)?)))
+    let settings = |row: &Value| StorageSettings {
+        pool: pool(row),
+        chains_snapshots: truthy(&row["snapshot-as-volume-chain"]),
+    };
+    let rows = items(data).iter();
+    rows.map(|row| (text(&row["storage"]), settings(row)))
         .collect()
+}
+
+/// What only the configuration of a storage tells.
+pub(super) struct StorageSettings {
+    pub pool: Option<Text>,
+    pub chains_snapshots: bool,
 }
 
 fn thin_pool_name(group: &Value, volume: &Value) -> Text {

@@ -22,8 +22,8 @@ const OFFLINE_MESSAGES: [&str; 10] = [
 pub(super) enum Part {
     /// The name of the cluster and its quorum.
     Members,
-    /// The pool that each storage is in.
-    StoragePools,
+    /// The pool that each storage is in, and how it keeps snapshots.
+    StorageSettings,
     Host(Text, HostPart),
     /// The backups on a storage. Listing them activates it, which tests a storage of any kind. The
     /// node is empty for a shared one.
@@ -43,6 +43,8 @@ pub(super) enum Part {
 pub(super) enum HostPart {
     Status,
     BackupTasks,
+    /// The tasks that have created containers.
+    Creations,
     ZfsPools,
     /// The devices and the data errors of this pool.
     ZfsDevices(Text),
@@ -109,7 +111,9 @@ impl Part {
         match self {
             Self::Guest(_, GuestPart::Agent) => Lane::Agents,
             Self::Storage { .. } => Lane::Storages,
-            Self::Host(_, HostPart::Status | HostPart::BackupTasks) => Lane::Quick,
+            Self::Host(_, HostPart::Status | HostPart::BackupTasks | HostPart::Creations) => {
+                Lane::Quick
+            }
             Self::Host(..) | Self::Guest(_, GuestPart::BackupVolumes) => Lane::Programs,
             _ => Lane::Quick,
         }
@@ -135,11 +139,12 @@ impl Part {
     pub(super) fn describe(&self) -> String {
         match self {
             Self::Members => "the quorum".into(),
-            Self::StoragePools => "the configuration of the storages".into(),
+            Self::StorageSettings => "the configuration of the storages".into(),
             Self::Host(node, part) => {
                 let what = match part {
                     HostPart::Status => "status",
                     HostPart::BackupTasks => "backup tasks",
+                    HostPart::Creations => "creation tasks",
                     HostPart::ZfsPools => "ZFS pools",
                     HostPart::ZfsDevices(_) => "ZFS devices",
                     HostPart::ThinPools => "thin pools",

@@ -25,8 +25,8 @@ const HOUR: Duration = Duration::from_secs(3600);
 /// For the contents of a backup, which do not change.
 const DAY: Duration = Duration::from_secs(86_400);
 
-/// Backup tasks read from each host's archive.
-const BACKUP_TASKS: usize = 500;
+/// Tasks of one type that are read from each host's archive.
+const ARCHIVED_TASKS: usize = 500;
 /// Tasks read from the archive for a guest that is down.
 const GUEST_TASKS: usize = 200;
 /// Maximum number of lines of a log that are searched for errors.
@@ -40,7 +40,7 @@ pub(super) fn requests(lists: &Lists, state: &PveState, reads: HostReads) -> Vec
         requests: Vec::new(),
     };
     plan.add(Part::Members, "", "/cluster/status".into(), MINUTE, 0);
-    plan.add(Part::StoragePools, "", "/storage".into(), TEN_MINUTES, 0);
+    plan.add(Part::StorageSettings, "", "/storage".into(), TEN_MINUTES, 0);
     let mut tasks_by_subject: BTreeMap<&str, Vec<&PveTask>> = BTreeMap::new();
     for task in &lists.state.tasks {
         tasks_by_subject.entry(&task.about).or_default().push(task);
@@ -123,14 +123,23 @@ impl RequestPlan<'_> {
     fn host(&mut self, node: &PveNode, reads: HostReads, last_backup: u64) {
         let name = &node.name;
         let state = self.state;
+        let creations = self
+            .lists
+            .state
+            .tasks
+            .iter()
+            .filter(|task| task.kind == "vzcreate");
+        let last_creation = hash(&creations.map(|task| task.ended).max());
         let covers_all = privileges::sees_all_updates(&self.lists.permissions, name);
         let mut add = |part: HostPart, leaf: &str, every: Duration, revision: u64| {
             let path = format!("/nodes/{name}/{leaf}");
             self.add(Part::Host(name.clone(), part), name, path, every, revision);
         };
         add(HostPart::Status, "status", MINUTE, hash(&node.status));
-        let archive = format!("tasks?typefilter=vzdump&limit={BACKUP_TASKS}");
+        let archive = format!("tasks?typefilter=vzdump&limit={ARCHIVED_TASKS}");
         add(HostPart::BackupTasks, &archive, MINUTE, last_backup);
+        let creations = format!("tasks?typefilter=vzcreate&limit={ARCHIVED_TASKS}");
+        add(HostPart::Creations, &creations, TEN_MINUTES, last_creation);
         add(HostPart::ZfsPools, "disks/zfs", MINUTE, 0);
         let pools = node.zfs_pools.as_ref().found();
         for pool in pools.into_iter().flatten() {

@@ -143,6 +143,7 @@ fn storage(host: &str, row: &Value) -> PveStorage {
         active: Some(active),
         shared: truthy(&row["shared"]),
         pool: None,
+        chains_snapshots: false,
     }
 }
 

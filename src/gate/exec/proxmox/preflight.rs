@@ -71,9 +71,9 @@ impl PveWriter {
             return;
         };
         let snapshot = self.snapshot_volumes(plan, target).await;
-        let archive = match &facts.archive {
+        let archive = match facts.archive.clone() {
             _ if !facts.depends_on_archive(&snapshot) => Archive::NotRead,
-            Some(volume) => self.archive(node_of(target), volume).await,
+            Some(volume) => self.read_backup(plan, target, &volume).await,
             None => Archive::Unreadable,
         };
         plan.judge_rollback(target, &snapshot, &archive);
@@ -99,11 +99,19 @@ impl PveWriter {
         }
     }
 
-    async fn archive(&self, node: &str, volume: &str) -> Archive {
-        match self.client.get(&archive_path(node, volume)).await {
-            Ok(Value::String(file)) => Archive::parse(&file),
-            _ => Archive::Unreadable,
-        }
+    /// Reads the configuration in a backup: which guest it was made of, and its volumes.
+    async fn read_backup(
+        &self,
+        plan: &mut OperationPlan,
+        target: &Target,
+        volume: &str,
+    ) -> Archive {
+        let path = archive_path(node_of(target), volume);
+        let Ok(Value::String(file)) = self.client.get(&path).await else {
+            return Archive::Unreadable;
+        };
+        plan.compare_backup(target, &file);
+        Archive::parse(&file)
     }
 
     /// Lets a stop overrule a running shutdown, and warns of a task that will block the action.

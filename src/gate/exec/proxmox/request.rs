@@ -27,6 +27,8 @@ pub(in crate::gate) struct PveCall {
     pub before_start: Option<String>,
     /// The guest's status once it is done, if the request sets it.
     pub end_status: Option<&'static str>,
+    /// Whether a disk error had paused the guest, and may do so again.
+    pub may_relapse: bool,
     pub result: GuestResult,
 }
 
@@ -51,6 +53,7 @@ impl PveCall {
             privileges: vec![privilege],
             before_start: None,
             end_status: None,
+            may_relapse: false,
             result: GuestResult::State,
         }
     }

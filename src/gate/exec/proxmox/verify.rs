@@ -10,7 +10,7 @@ use super::{
 use crate::{
     gate::{
         Target,
-        exec::wait::{Progress, Wait},
+        exec::wait::{Progress, RELAPSE_TIME, Wait},
         model::outcome::{ProgressFn, WaitResult, with_state},
     },
     sources::proxmox::{describe_state, run_state},
@@ -29,6 +29,11 @@ impl PveWriter {
         target: &Target,
         on_progress: ProgressFn<'_>,
     ) -> WaitResult {
+        if call.may_relapse
+            && let Some(result) = self.watch_for_io_error(target, on_progress).await
+        {
+            return result;
+        }
         let wait = self.wait(STATE_TIMEOUT, on_progress);
         let mut warning = None;
         if let Some(done) = &call.before_start {
@@ -52,6 +57,24 @@ impl PveWriter {
             Err(message) => WaitResult::Unknown(message),
         };
         with_warning(result, warning)
+    }
+
+    /// Watches a VM that a disk error had paused. Returns a result unless it keeps running.
+    async fn watch_for_io_error(
+        &self,
+        target: &Target,
+        on_progress: ProgressFn<'_>,
+    ) -> Option<WaitResult> {
+        let watch = self.wait(RELAPSE_TIME, on_progress);
+        if let Err(unfinished) = watch.run_out(|| self.describe(target)).await {
+            return Some(WaitResult::Stopped(unfinished.state));
+        }
+        let message = format!(
+            "a disk error has paused {} again, so its storage still fails",
+            target.title
+        );
+        let has_relapsed = self.has_status(target, "io-error").await;
+        has_relapsed.then_some(WaitResult::Failed(message))
     }
 
     /// Follows the separate task that starts a guest after a rollback or a reboot. Returns `None` if the

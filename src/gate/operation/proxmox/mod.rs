@@ -243,7 +243,10 @@ impl GuestOperation {
         };
         Some(match self {
             Self::Start => power("start", "running"),
-            Self::Resume => power("resume", "running"),
+            Self::Resume => PveCall {
+                may_relapse: terms.has_io_error,
+                ..power("resume", "running")
+            },
             Self::Shutdown => power("shutdown", "stopped"),
             Self::Reboot => PveCall {
                 before_start: Some("it was shut down".into()),

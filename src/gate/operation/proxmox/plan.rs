@@ -8,7 +8,7 @@ use super::{
     terms::GuestTerms,
 };
 use crate::{
-    domain::{Guest, HaState, ObjectRef, Profile, PveState, Snapshot, Time},
+    domain::{Guest, GuestState, HaState, ObjectRef, Profile, PveState, Snapshot, Time},
     gate::{
         OperationPlan, Refusal, Target,
         model::batch::ObjectImpact,
@@ -153,6 +153,7 @@ fn terms(
     GuestTerms {
         snapshot: change.snapshot.map(|snapshot| snapshot.name.clone()),
         goes_to_ha: change.operation.is_for_ha() && guest.ha_state().is_some(),
+        has_io_error: guest.state() == GuestState::IoError,
         // a typed rollback starts the guest, or not, by its own flags and privileges
         starts_after_rollback: change.start && typed.is_none(),
         may_overrule_shutdown: typed.is_none_or(|flags| flags.overrule_shutdown),

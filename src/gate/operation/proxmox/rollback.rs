@@ -5,14 +5,12 @@
 
 use crate::{
     domain::{
-        Archive, Backup, BackupGap, Guest, GuestBackup, GuestVolume, PveState, Snapshot, Text,
-        counted, join_truncated,
+        Archive, Backup, BackupGap, Guest, GuestBackup, GuestIdentity, GuestVolume, PveState,
+        PveStorage, Snapshot, Text, counted, join_truncated,
     },
     gate::{DataAtRisk, ImpactLevel, ImpactLine, OperationPlan, Target},
 };
 
-/// The types of storage that roll back only to the newest snapshot.
-const ZFS: [&str; 2] = ["zfspool", "zfs"];
 /// The maximum number of snapshots that a refusal names.
 const MAX_NAMES: usize = 3;
 
@@ -21,15 +19,37 @@ const MAX_NAMES: usize = 3;
 pub(in crate::gate) struct RollbackFacts {
     /// The guest's volumes; `None` if its configuration could not be read.
     volumes: Option<Vec<GuestVolume>>,
-    /// The IDs of the attached volumes that are on ZFS.
-    on_zfs: Vec<Text>,
+    /// The attached volumes whose storage rolls back only to the newest snapshot: the ID of each, and
+    /// what that storage is.
+    restricted: Vec<(Text, &'static str)>,
     newer_snapshots: Vec<Text>,
     has_backup: bool,
     /// The volume ID of its newest usable backup.
     pub archive: Option<String>,
-    /// Whether the inventory calls for the override.
-    is_assumed_unsaved: bool,
+    identity: GuestIdentity,
+    origin: Origin,
     verdict: Verdict,
+}
+
+/// Which guest the backup was made of. Another may have had the same ID.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Origin {
+    Own,
+    /// Its configuration was not read, or has nothing to compare.
+    Unproven,
+    Other,
+}
+
+/// Describes a storage that rolls back only to the newest snapshot. Plain LVM has snapshots only as
+/// a chain.
+fn restriction(storage: &PveStorage) -> Option<&'static str> {
+    match &*storage.kind {
+        "zfspool" | "zfs" => Some("ZFS"),
+        kind if kind == "lvm" || storage.chains_snapshots => {
+            Some("a storage with snapshot-as-volume-chain")
+        }
+        _ => None,
+    }
 }
 
 /// The volumes of the snapshot.
@@ -53,26 +73,26 @@ struct Verdict {
 impl RollbackFacts {
     pub(in crate::gate) fn new(state: &PveState, guest: &Guest, snapshot: &Snapshot) -> Self {
         let volumes = guest.volumes();
-        let is_on_zfs = |volume: &&GuestVolume| {
+        let restrict = |volume: &GuestVolume| {
             let mut storages = state.storages.iter();
-            storages.any(|storage| {
-                volume.storage() == Some(&*storage.name) && ZFS.contains(&&*storage.kind)
-            })
+            let storage = storages.find(|storage| volume.storage() == Some(&*storage.name))?;
+            Some((volume.id.clone(), restriction(storage)?))
         };
         let attached = volumes.iter().filter(|volume| volume.is_attached());
-        let on_zfs = attached
-            .filter(is_on_zfs)
-            .map(|volume| volume.id.clone())
-            .collect();
+        let restricted = attached.filter_map(restrict).collect();
         let newer = guest.snapshots_after(snapshot);
         let backup = guest.newest_usable();
         Self {
             volumes: (!guest.config.is_empty()).then_some(volumes),
-            on_zfs,
+            restricted,
             newer_snapshots: newer.iter().map(|newer| newer.name.clone()).collect(),
             has_backup: matches!(guest.backup_status(), GuestBackup::Usable(_)),
             archive: backup.map(Backup::volume_id),
-            is_assumed_unsaved: false,
+            identity: guest.identity(),
+            origin: match guest.backup_status() {
+                GuestBackup::Usable(at) if guest.existed_at(at) => Origin::Own,
+                _ => Origin::Unproven,
+            },
             verdict: Verdict::default(),
         }
     }
@@ -99,29 +119,35 @@ impl RollbackFacts {
         reset
     }
 
-    /// Whether it has to be read which volumes the backup holds.
+    /// Whether the configuration in the backup has to be read, for its guest or for its volumes.
     pub(in crate::gate) fn depends_on_archive(&self, snapshot: &SnapshotVolumes) -> bool {
-        self.has_backup && self.reset(snapshot).iter().any(|volume| !volume.is_root())
+        let has_more = || self.reset(snapshot).iter().any(|volume| !volume.is_root());
+        self.has_backup && (self.origin != Origin::Own || has_more())
     }
 
-    /// Whether ZFS may refuse the rollback.
+    /// Whether a storage may refuse the rollback.
     pub(in crate::gate) const fn may_be_blocked(&self) -> bool {
-        !self.newer_snapshots.is_empty() && !self.on_zfs.is_empty()
+        !self.newer_snapshots.is_empty() && !self.restricted.is_empty()
     }
 
-    /// Returns the reason why ZFS is certain to refuse the rollback.
+    /// Returns the reason why a storage is certain to refuse the rollback.
     pub(in crate::gate) fn obstacle(&self, snapshot: &SnapshotVolumes) -> Option<String> {
         let reset = self.reset(snapshot);
-        let is_on_zfs = |volume: &GuestVolume| self.on_zfs.contains(&volume.id);
+        let storage_of = |volume: &GuestVolume| {
+            let (_, storage) = self.restricted.iter().find(|(id, _)| *id == volume.id)?;
+            Some(*storage)
+        };
         // any volume but the root may be newer than the snapshot
         let is_certain = matches!(snapshot, SnapshotVolumes::Known(_))
-            || reset.iter().all(|volume| is_on_zfs(volume));
-        let mut reset = reset.into_iter();
-        let volume = reset.find(|volume| is_on_zfs(volume) && (is_certain || volume.is_root()))?;
+            || reset.iter().all(|volume| storage_of(volume).is_some());
+        let mut reset = reset
+            .into_iter()
+            .filter(|volume| is_certain || volume.is_root());
+        let (volume, storage) = reset.find_map(|volume| Some((volume, storage_of(volume)?)))?;
         let newer = &self.newer_snapshots;
         (!newer.is_empty()).then(|| {
             format!(
-                "{} is on ZFS, which rolls back only to the newest snapshot: first delete {} ({})",
+                "{} is on {storage}, which rolls back only to the newest snapshot: first delete {} ({})",
                 volume.key,
                 counted(newer.len(), "newer snapshot"),
                 join_truncated(newer, MAX_NAMES)
@@ -130,10 +156,27 @@ impl RollbackFacts {
     }
 
     fn judge(&self, guest: &str, snapshot: &SnapshotVolumes, archive: &Archive) -> Verdict {
+        let doubt = match self.origin {
+            _ if !self.has_backup => None,
+            Origin::Own => None,
+            Origin::Unproven => Some((
+                ImpactLevel::Unknown,
+                format!(
+                    "the last backup of {guest} is older than its snapshots, and not proven to be of this guest"
+                ),
+            )),
+            Origin::Other => Some((
+                ImpactLevel::Loss,
+                format!(
+                    "the last backup of {guest} does not count: it has other MAC addresses, so it seems to be of an earlier guest with the same ID"
+                ),
+            )),
+        };
+        let lacks_backup = !self.has_backup || doubt.is_some();
         let mut verdict = Verdict {
-            lines: Vec::new(),
-            is_unsaved: !self.has_backup,
-            wants_backup: !self.has_backup,
+            lines: Vec::from_iter(doubt),
+            is_unsaved: lacks_backup,
+            wants_backup: lacks_backup,
         };
         for volume in self.reset(snapshot) {
             let Some(gap) = volume.gap(archive) else {
@@ -184,6 +227,21 @@ impl OperationPlan {
         self.guest_terms(target)?.rollback.as_ref()
     }
 
+    /// Compares a guest with the configuration file in its last backup, unless that is proven to be
+    /// its own.
+    pub(in crate::gate) fn compare_backup(&mut self, target: &Target, file: &str) {
+        let terms = self.guest_terms_mut(target);
+        if let Some(facts) = terms.and_then(|terms| terms.rollback.as_mut())
+            && facts.origin != Origin::Own
+        {
+            facts.origin = match facts.identity.matches(&GuestIdentity::in_file(file)) {
+                Some(true) => Origin::Own,
+                Some(false) => Origin::Other,
+                None => Origin::Unproven,
+            };
+        }
+    }
+
     /// Decides whether the rollback of a guest needs the override, and names the volumes for which it
     /// does. This replaces an earlier decision and its lines.
     pub(in crate::gate) fn judge_rollback(
@@ -197,9 +255,6 @@ impl OperationPlan {
             return;
         };
         let verdict = facts.judge(&target.title, snapshot, archive);
-        if matches!(snapshot, SnapshotVolumes::NotRead) {
-            facts.is_assumed_unsaved = verdict.is_unsaved;
-        }
         let lines = verdict.lines.clone();
         let earlier = std::mem::replace(&mut facts.verdict, verdict).lines;
         self.impact

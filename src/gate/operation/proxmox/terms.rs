@@ -17,6 +17,8 @@ pub(crate) struct GuestTerms {
     pub snapshot: Option<Text>,
     /// Whether the request goes to the HA manager.
     pub goes_to_ha: bool,
+    /// Whether a disk error has paused it.
+    pub has_io_error: bool,
     /// Whether a stop was shown to abort a running shutdown.
     pub overrules_shutdown: bool,
     /// Whether a stop is free to do so. A typed one is only with its flag.
@@ -35,6 +37,7 @@ impl GuestTerms {
             guest,
             snapshot: None,
             goes_to_ha: false,
+            has_io_error: false,
             overrules_shutdown: false,
             may_overrule_shutdown: false,
             starts_after_rollback: false,

@@ -1,5 +1,7 @@
 //! Snapshots of the same second, and the snapshot actions that a storage cannot perform.
 
+use redbutton::internal::gate::DataAtRisk;
+
 use super::{
     states::{has_impact, lab_with, vm},
     *,
@@ -107,5 +109,53 @@ async fn what_the_storage_cannot_do_is_refused_before_the_confirmation() {
             Some(text) => assert!(refusal(dry_run).contains(text), "{line}"),
             None => assert_eq!(dry_run, DryRun::None, "{line}"),
         }
+    }
+}
+
+#[tokio::test]
+async fn a_volume_chain_rolls_back_only_to_the_newest_snapshot() {
+    let faults = [
+        "guest/215/twin-snapshots",
+        "storage/truenas-nfs/volume-chain",
+    ];
+    let (_lab, settings, writer) = lab_with(&faults).await;
+    let inventory = read_once(&settings).await;
+    let (_, dry_run) = preflight(&writer, typed(&inventory, "qm rollback 215 pre-upgrade")).await;
+    let reason = refusal(dry_run);
+    assert!(
+        reason.contains("scsi0 is on a storage with snapshot-as-volume-chain"),
+        "{reason}"
+    );
+    let (_, dry_run) = preflight(&writer, typed(&inventory, "qm rollback 215 beta")).await;
+    assert_eq!(dry_run, DryRun::None);
+}
+
+#[tokio::test]
+async fn the_backup_of_an_earlier_guest_with_the_same_id_is_no_proof() {
+    let (_lab, settings, writer) = lab_with(&[
+        "guest/210/snapshot-after-backup",
+        "guest/211/recreated",
+        "guest/215/recreated",
+        "guest/212/snapshot-after-backup",
+        "guest/212/just-created",
+    ])
+    .await;
+    let inventory = read_once(&settings).await;
+    let own = typed(&inventory, "pct rollback 210 fresh");
+    assert_eq!(own.unsaved, DataAtRisk::Lost, "it is not compared yet");
+    let (own, _) = preflight(&writer, own).await;
+    assert_eq!(own.unsaved, DataAtRisk::Nothing, "{:?}", own.impact);
+    for (line, reason) in [
+        ("pct rollback 211 fresh", "it has other MAC addresses"),
+        ("qm rollback 215 fresh", "it has other MAC addresses"),
+        // A playbook may give a new container the same address.
+        (
+            "pct rollback 212 fresh",
+            "is of an earlier container with the same ID",
+        ),
+    ] {
+        let (plan, _) = preflight(&writer, typed(&inventory, line)).await;
+        assert_eq!(plan.unsaved, DataAtRisk::Lost, "{line}");
+        assert!(has_impact(&plan, reason), "{line}: {:?}", plan.impact);
     }
 }

@@ -197,3 +197,22 @@ async fn a_rollback_without_a_usable_backup_needs_the_typed_override() {
     let unknown = read_once(&super::settings(&lab, PveAccount::Auditor)).await;
     assert_eq!(rollback(&unknown, 215).unsaved, DataAtRisk::Lost);
 }
+
+#[tokio::test]
+async fn a_disk_error_that_outlasts_an_unpause_is_a_failure() {
+    let faults = ["guest/215/io-error", "guest/215/fills-storage"];
+    let (_lab, settings, writer) = lab_with(&faults).await;
+    let inventory = read_once(&settings).await;
+    let unpause = planned(
+        &inventory,
+        Operation::Guest(GuestOperation::Resume),
+        vm(215),
+    );
+    let outcome = confirm_and_execute(&writer, unpause.unwrap())
+        .await
+        .describe();
+    assert!(
+        outcome.starts_with("failed") && outcome.contains("paused 215 nautobot again"),
+        "{outcome}"
+    );
+}
