@@ -3,6 +3,7 @@
 //! are the same for all of them.
 
 pub(super) mod argocd;
+mod auto_sync;
 pub(crate) mod backup;
 mod catalog;
 pub(super) mod definition;

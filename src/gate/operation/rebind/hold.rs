@@ -4,7 +4,7 @@
 //! If it fails, it overwrites `Terminating` with a retry. So it ends only once the old PVC is gone, and may
 //! have to be terminated again.
 
-use std::{sync::Arc, time::Duration};
+use std::time::Duration;
 
 use serde_json::{Value, json};
 
@@ -15,115 +15,27 @@ use super::{
     trail::{Halt, Trail},
 };
 use crate::{
-    domain::{
-        App, AppVia, Key, Kind,
-        fate::{ObjectOptions, SYNC_OPTIONS},
-        json::text,
-    },
+    domain::{AppVia, Key, Kind, fate::SYNC_OPTIONS, json::text},
     gate::{
         exec::{
             kube::session::{RequestError, Session},
             wait::Progress,
         },
         operation::{
-            AppOperation,
-            argocd::auto_sync_patch,
+            auto_sync::{app_path, pause_with_parents, read},
             requests::{is_deleted, path},
         },
-        planner::argocd::qualified_name,
     },
     insight::volumes::keeping::class::without_forcing,
     sources::argocd::application,
-    text::shell_word,
 };
 
 /// How long the pods stay down for a sync to end. An Argo CD that is down must not block a rescue.
 const PATIENCE: Duration = Duration::from_secs(30);
-const LAST_APPLIED: &str = "kubectl.kubernetes.io/last-applied-configuration";
-
-fn app_path(app: &App) -> String {
-    path(Kind::App, &Key::new(app.namespace_there(), app.meta.name()))
-}
-
-/// Reads an Application. One of an Argo CD in another cluster is not found.
-async fn read(session: &Session<'_>, app: &App) -> Result<Value, RequestError> {
-    let found = session.get(&app_path(app)).await?;
-    let found = found.filter(|live| app.meta.uid.is_empty() || app.meta.uid == uid(live));
-    found.ok_or_else(|| RequestError::Rejected {
-        code: 404,
-        message: "it is not in this cluster".into(),
-    })
-}
-
-fn syncs_by_itself(found: &Value) -> bool {
-    application(found, AppVia::Kubernetes).auto_sync.is_some()
-}
-
-fn lacks_policy(found: &Value) -> bool {
-    found["spec"]["syncPolicy"]["automated"].is_null()
-}
 
 fn uses_force(found: &Value) -> bool {
     let strategy = &found["operation"]["sync"]["syncStrategy"];
     strategy["hook"]["force"] == true || strategy["apply"]["force"] == true
-}
-
-/// Switches auto-sync off, and returns the Application as it is then.
-async fn pause(session: &Session<'_>, app: &App, trail: &mut Trail) -> Result<Value, RequestError> {
-    let mut found = read(session, app).await?;
-    if !syncs_by_itself(&found) {
-        return Ok(found);
-    }
-    // Before 3.1, the server drops `enabled`.
-    let without_policy = json!({"spec": {"syncPolicy": {"automated": null}}});
-    let patches = async {
-        for mut patch in [auto_sync_patch(false), without_policy] {
-            if syncs_by_itself(&found) {
-                patch["metadata"]["uid"] = uid(&found).into();
-                found = session.patch(&app_path(app), patch).await?;
-            }
-        }
-        Ok(found)
-    };
-    let state = format!("auto-sync of Argo CD app {} is off", app.meta.name());
-    trail.step(state, patches).await
-}
-
-/// Whether a sync of its parent may end the pause of an Application. A client-side apply leaves a field
-/// alone that Git does not set.
-fn may_be_resumed(found: &Value, parent: &App) -> bool {
-    let applied = text(&found["metadata"]["annotations"][LAST_APPLIED]);
-    let applied: Value = serde_json::from_str(applied).unwrap_or_default();
-    let own = ObjectOptions::from_manifest(found);
-    let has = |name: &str| {
-        let mut inherited = parent.sync_options.iter();
-        own.option(name) == Some("true")
-            || inherited.any(|option| **option == format!("{name}=true"))
-    };
-    applied.is_null()
-        || !applied["spec"]["syncPolicy"]["automated"]["enabled"].is_null()
-        || lacks_policy(found)
-        || has("Replace")
-        || has("ServerSideApply")
-}
-
-/// The command that switches auto-sync on again, with the settings that it had.
-fn resume_command(app: &App, found: &Value) -> String {
-    let auto = if lacks_policy(found) {
-        app.auto_sync
-    } else {
-        None
-    };
-    let Some(auto) = auto else {
-        return AppOperation::AutoSync(true).command(app, &[]);
-    };
-    let flag = |is_set, flag| if is_set { flag } else { "" };
-    format!(
-        "argocd app set {} --sync-policy automated{}{}",
-        shell_word(&qualified_name(app)),
-        flag(auto.prune, " --auto-prune"),
-        flag(auto.self_heal, " --self-heal")
-    )
 }
 
 impl ManagingApp {
@@ -133,17 +45,10 @@ impl ManagingApp {
         session: &Session<'_>,
         trail: &mut Trail,
     ) -> Result<Vec<String>, RequestError> {
-        let mut commands = Vec::new();
-        let mut next: Option<&Arc<App>> = self.is_paused().then_some(&self.app);
-        let mut parents = self.parents.iter();
-        while let Some(app) = next {
-            let found = pause(session, app, trail).await?;
-            commands.push(format!("`{}`", resume_command(app, &found)));
-            next = parents
-                .next()
-                .filter(|parent| may_be_resumed(&found, parent));
+        if !self.is_paused() {
+            return Ok(Vec::new());
         }
-        Ok(commands)
+        pause_with_parents(session, &self.app, &self.parents, trail).await
     }
 
     /// Asks for the end of its sync, and returns whether that is still running.

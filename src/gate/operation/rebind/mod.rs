@@ -16,7 +16,7 @@ mod removal;
 mod syncs;
 mod terminating_pv;
 mod tracking;
-mod trail;
+pub(super) mod trail;
 
 use std::sync::Arc;
 

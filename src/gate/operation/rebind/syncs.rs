@@ -8,11 +8,14 @@ use crate::{
         App, AppResource, Kind, Meta, ObjectRef, SyncStatus, Text,
         fate::{Desired, ObjectOptions, Step, SyncFlags, SyncPolicy, cascades, fate},
     },
-    gate::{ImpactLevel, ImpactLine},
+    gate::{
+        ImpactLevel, ImpactLine,
+        operation::auto_sync::{generator, parents},
+    },
     inventory::Inventory,
 };
 
-/// No real chain of owners or of Applications is longer. The limit ends a cycle.
+/// No real chain of owners is longer. The limit ends a cycle.
 const MAX_DEPTH: usize = 5;
 
 /// The Applications that manage a PVC, or an object that would take it along.
@@ -160,30 +163,6 @@ fn subjects(inventory: &Inventory, to: &Destination) -> Vec<Subject> {
         }
     }
     all
-}
-
-fn parents(inventory: &Inventory, app: &Arc<App>) -> Vec<Arc<App>> {
-    let mut chain = vec![app.clone()];
-    while chain.len() <= MAX_DEPTH
-        && let Some(child) = chain.last()
-    {
-        let managing = inventory.apps_managing(Kind::App.as_str(), &child.meta);
-        let is_new =
-            |candidate: &Arc<App>| chain.iter().all(|old| old.meta.key != candidate.meta.key);
-        let mut managing = managing.into_iter();
-        match managing.find(|candidate| candidate.auto_sync.is_some() && is_new(candidate)) {
-            Some(parent) => chain.push(parent.clone()),
-            None => break,
-        }
-    }
-    chain.split_off(1)
-}
-
-/// The ApplicationSet that writes the spec of an Application.
-fn generator(app: &App) -> Option<&Text> {
-    let mut owners = app.meta.owners.iter();
-    let set = owners.find(|owner| owner.kind.starts_with("ApplicationSet"));
-    set.map(|set| &set.name)
 }
 
 impl Syncs {

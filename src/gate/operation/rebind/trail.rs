@@ -75,14 +75,14 @@ impl From<Halt> for WaitResult {
 
 /// What has been done, and what is being done.
 #[derive(Default)]
-pub(super) struct Trail {
+pub(in crate::gate::operation) struct Trail {
     done: Vec<String>,
     doing: Option<String>,
 }
 
 impl Trail {
     /// Awaits the requests that lead to `state`.
-    pub(super) async fn step<T, E>(
+    pub(in crate::gate::operation) async fn step<T, E>(
         &mut self,
         state: String,
         requests: impl Future<Output = Result<T, E>>,

@@ -5,6 +5,7 @@
 
 use std::sync::Arc;
 
+use super::sync_pause::SyncPause;
 use crate::{
     domain::{Claim, Custom, Key, Kind, Vm, json::text_at},
     gate::operation::rebind::check_can_be_kept,
@@ -36,11 +37,12 @@ fn has_in_place(inventory: &Inventory) -> Option<bool> {
 }
 
 impl DiskNames {
+    /// Also returns the auto-sync that would take the VM off the restored disks.
     pub(super) fn choose(
         inventory: &Inventory,
         vm: Option<&Vm>,
         content: Option<&Custom>,
-    ) -> Result<Self, String> {
+    ) -> Result<(Self, Option<SyncPause>), String> {
         let app = vm.and_then(|vm| {
             inventory
                 .apps_managing(Kind::Vm.as_str(), &vm.meta)
@@ -63,14 +65,9 @@ impl DiskNames {
                 )
             }
         };
-        let healing = app.filter(|app| app.auto_sync.is_some_and(|auto| auto.self_heal));
-        match healing.zip(change) {
-            Some((app, change)) => Err(format!(
-                "{change}, and self-heal would take the VM off the restored ones: first switch off auto-sync of Argo CD app {}, until Git names them",
-                app.meta.name()
-            )),
-            None => Ok(names),
-        }
+        let syncing = app.filter(|app| app.auto_sync.is_some()).zip(change);
+        let pause = syncing.map(|(app, change)| SyncPause::plan(inventory, app, change));
+        Ok((names, pause.transpose()?))
     }
 
     fn in_place(inventory: &Inventory, content: &Custom) -> Result<Self, String> {

@@ -8,6 +8,7 @@ pub(super) mod lifecycle;
 pub(super) mod restore;
 mod restore_run;
 pub(super) mod snapshot;
+mod sync_pause;
 
 use super::requests::{self, find};
 use crate::{

@@ -15,6 +15,7 @@ use super::{
     restore_run::Restore,
     selected_vm,
     snapshot::{not_frozen, reference},
+    sync_pause::SyncPause,
     vm_at, vmi_at,
 };
 use crate::{
@@ -208,6 +209,7 @@ fn step(
         new: NewObject::new(version, "VirtualMachineRestore", &stem, inputs.now, &spec),
         deletion,
         names: contents.names,
+        sync_pause: contents.sync_pause,
     };
     let present = restore
         .names
@@ -238,6 +240,7 @@ struct Contents<'a> {
     /// The spec of the VM, if it was read.
     spec: Option<&'a Value>,
     names: DiskNames,
+    sync_pause: Option<SyncPause>,
     /// The name of the volume with the TPM and EFI state.
     state_volume: Option<&'a str>,
 }
@@ -252,10 +255,13 @@ impl<'a> Contents<'a> {
             .into_iter()
             .flat_map(|content| content.list("spec.volumeBackups"));
         let mut saved = backups.filter_map(|backup| backup["volumeName"].as_str());
+        let (names, sync_pause) =
+            DiskNames::choose(inventory, vm, content.map(|content| &**content))?;
         Ok(Self {
             snapshot,
             state_volume: saved.find(|name| name.starts_with(STATE)),
-            names: DiskNames::choose(inventory, vm, content.map(|content| &**content))?,
+            names,
+            sync_pause,
             included: texts(&volumes["includedVolumes"]),
             excluded: texts(&volumes["excludedVolumes"]),
             spec: content.and_then(|content| content.at("spec.source.virtualMachine.spec")),
@@ -400,7 +406,10 @@ fn of_present_disks(
         }
     }
     if let Some(app) = inventory.apps_managing(Kind::Vm.as_str(), &vm.meta).first() {
-        lines.push(reaction(app, DEFINITION.spec.drift));
+        lines.push(match &contents.sync_pause {
+            Some(pause) => pause.line(),
+            None => reaction(app, DEFINITION.spec.drift),
+        });
         if contents.names.are_those_of(vm) {
             return lines;
         }

@@ -7,6 +7,7 @@ use super::{
     disk_names::{DiskNames, STATE},
     requests::{NewObject, Shown, bound_pv, path, reason},
     restore::defect,
+    sync_pause::SyncPause,
 };
 use crate::{
     domain::{
@@ -36,6 +37,7 @@ pub(super) struct Restore {
     pub new: NewObject,
     pub deletion: OperationPlan,
     pub names: DiskNames,
+    pub sync_pause: Option<SyncPause>,
 }
 
 impl Restore {
@@ -82,6 +84,29 @@ impl Restore {
             volumes.extend(bound_pv(session, &pvc).await?);
         }
         Ok(volumes)
+    }
+
+    /// Keeps the PVs that it displaces, creates the restore, and follows it.
+    async fn restore(
+        &self,
+        session: &Session<'_>,
+        displaced: &[Value],
+    ) -> Result<String, WaitResult> {
+        for pv in displaced {
+            displace(session, pv).await?;
+        }
+        let mut done = self.new.create_and_follow(session, progress).await?;
+        for pv in displaced {
+            done = with_sentence(&done, &format!("The previous PV {} is kept", name(pv)));
+        }
+        match self.verify(session, &done).await {
+            Ok(WaitResult::Reached(done)) => Ok(done),
+            Ok(other) => Err(other),
+            Err(err) => {
+                let caveat = format!("The VM and its PVCs could not be read: {err}");
+                Err(WaitResult::Unknown(with_sentence(&done, &caveat)))
+            }
+        }
     }
 
     /// Reads the VM and its PVCs after the restore, which is `done`. KubeVirt does not wait for a PVC that
@@ -197,12 +222,15 @@ impl Procedure for Restore {
             for pv in self.displaced_volumes(session).await? {
                 displace(session, &pv).await?;
             }
+            if let Some(pause) = &self.sync_pause {
+                pause.check(session).await?;
+            }
             // The server drops a field that it does not know.
             let created = self.new.create(session).await?;
             if matches!(self.names, DiskNames::Old(_))
                 && created["spec"]["volumeRestorePolicy"] != "InPlace"
             {
-                let reason = "this KubeVirt would rename the disks. For that, switch off auto-sync first, and let redbutton list `kubevirts`. Or restore each disk with `redbutton volumes restore`";
+                let reason = "this KubeVirt would rename the disks. For that, let redbutton list `kubevirts`. Or restore each disk with `redbutton volumes restore`";
                 return Err(DryRun::Refused(reason.into()));
             }
             Ok(())
@@ -213,20 +241,13 @@ impl Procedure for Restore {
         Box::pin(async move {
             self.check_preconditions(session).await.map_err(not_sent)?;
             let displaced = self.displaced_volumes(session).await.map_err(not_sent)?;
-            for pv in &displaced {
-                displace(session, pv).await?;
-            }
-            let mut done = self.new.create_and_follow(session, progress).await?;
-            for pv in &displaced {
-                done = with_sentence(&done, &format!("The previous PV {} is kept", name(pv)));
-            }
-            match self.verify(session, &done).await {
-                Ok(WaitResult::Reached(done)) => Ok(done),
-                Ok(other) => Err(other),
-                Err(err) => {
-                    let caveat = format!("The VM and its PVCs could not be read: {err}");
-                    Err(WaitResult::Unknown(with_sentence(&done, &caveat)))
-                }
+            let Some(pause) = &self.sync_pause else {
+                return self.restore(session, &displaced).await;
+            };
+            let resume = pause.apply(session).await?;
+            match self.restore(session, &displaced).await {
+                Ok(done) => Ok(with_sentence(&done, &resume)),
+                Err(other) => Err(other.followed_by(&resume)),
             }
         })
     }
