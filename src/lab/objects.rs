@@ -161,7 +161,9 @@ fn reporter(reason: &str) -> &'static str {
         "ExternalProvisioning" => "persistentvolume-controller",
         "Provisioning" | "ProvisioningFailed" | "ProvisioningSucceeded" => "external-provisioner",
         "VolumeGroupFailed" => "vg-manager",
-        "Migrated" | "SyncFailed" => "virt-handler",
+        "Migrated" | "SyncFailed" | "IOerror" | "ShuttingDown" | "Stopped" | "Deleted" => {
+            "virt-handler"
+        }
         "FailedMigration" | "migrationTargetPodUnschedulable" => "virtualmachine-controller",
         _ => "kubelet",
     }
@@ -182,8 +184,14 @@ pub(super) fn event(
         .unwrap_or("default")
         .to_owned();
     let name = involved["metadata"]["name"].as_str().unwrap_or_default();
+    // The instances of a VM share its name.
+    let instance = match involved["kind"].as_str() {
+        Some("VirtualMachineInstance") => text(involved, "/metadata/uid"),
+        _ => "",
+    };
     let digest = message
         .bytes()
+        .chain(instance.bytes())
         .fold(1_469_598_103_934_665_603_u64, |hash, byte| {
             (hash ^ u64::from(byte)).wrapping_mul(1_099_511_628_211)
         });

@@ -53,7 +53,7 @@ fn the_overview_shows_every_system() {
     let home = tempfile::tempdir().unwrap();
     let mut screen = Screen::open(&["--demo"], home.path());
     for expected in [
-        "6 critical",
+        "7 critical",
         "3/3 blades",
         "lvms-vg1",
         "Degraded",

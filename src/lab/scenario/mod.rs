@@ -191,7 +191,7 @@ fn add_vms(world: &World, at: Timestamp, baseline: Baseline) {
         let root = format!("{name}-root");
         let disks = json!([{"name": "root", "persistentVolumeClaim": {"claimName": root}}]);
         let domain = json!({"cpu": {"cores": cores, "sockets": 1, "threads": 1}, "memory": {"guest": memory}, "resources": {"requests": {"cpu": cpu}}, "devices": {"disks": [{"name": "root", "disk": {"bus": "virtio"}}], "interfaces": [{"name": "default", "masquerade": {}}]}});
-        let spec = json!({"domain": domain, "evictionStrategy": "LiveMigrate", "nodeSelector": {"network": links}, "volumes": disks, "networks": [{"name": "default", "pod": {}}]});
+        let spec = json!({"domain": domain, "evictionStrategy": "LiveMigrate", "terminationGracePeriodSeconds": 5, "nodeSelector": {"network": links}, "volumes": disks, "networks": [{"name": "default", "pod": {}}]});
         put(
             world,
             json!({"kind": "VirtualMachine", "metadata": {"namespace": "vms", "name": name}, "spec": {"runStrategy": "Always", "template": {"metadata": {"labels": {"vm.kubevirt.io/os": os}}, "spec": spec}}, "status": {}}),

@@ -1,13 +1,14 @@
 //! The choice of what is wrong when a lab starts.
 
-/// The faults that the demo starts with. Each has a fix that can be committed and pushed.
-const DEMO_FAULTS: [&str; 6] = [
+/// The faults that the demo starts with. A restart repairs the guest, and a pushed fix each of the others.
+const DEMO_FAULTS: [&str; 7] = [
     "oom",
     "prometheus-disk-full",
     "db-refused",
     "node-selector",
     "home-denied",
     "csi-api-mismatch",
+    "guest-panics",
 ];
 
 /// The state of the lab apart from its faults.

@@ -13,7 +13,7 @@ fn open() -> (Screen, TempDir) {
     let mut command = program(&["--demo"], state.path(), None);
     command.cwd(state.path());
     let mut screen = Screen::spawn(command);
-    screen.wait("6 critical");
+    screen.wait("7 critical");
     screen.resize(24, 80);
     screen.send(":capacity\r");
     screen.wait("If one blade fails");

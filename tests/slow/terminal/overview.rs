@@ -7,7 +7,7 @@ use crate::common::pty::Screen;
 fn open() -> (Screen, TempDir) {
     let state = tempfile::tempdir().unwrap();
     let mut screen = Screen::open(&["--demo"], state.path());
-    screen.wait("6 critical");
+    screen.wait("7 critical");
     (screen, state)
 }
 

@@ -13,8 +13,7 @@ use crate::lab::{
     kube::{response, role::Role},
     objects::{items, put, text},
     sim::kubevirt::{
-        MIGRATION, VM, VMI, has_ended, holds, key, migration, remove_condition, set_condition,
-        set_status, update,
+        MIGRATION, VM, VMI, guest, has_ended, holds, key, migration, set_status, update,
         vm::{REQUESTS, run_strategy, set_running},
     },
     state::Lab,
@@ -157,10 +156,9 @@ fn apply(world: &World, object: &Value, effect: VmTransition) {
             set_status(vm, "startFailure", Value::Null);
         }),
         VmTransition::Paused(true) => {
-            let paused = json!({"type": "Paused", "status": "True", "reason": "PausedByUser", "message": "VMI was paused by user"});
-            update(world, object, |vmi| set_condition(vmi, paused));
+            guest::pause(world, object, "PausedByUser", "VMI was paused by user")
         }
-        VmTransition::Paused(false) => update(world, object, |vmi| remove_condition(vmi, "Paused")),
+        VmTransition::Paused(false) => guest::unpause(world, object),
         VmTransition::Migration(migration) => put(world, migration, Timestamp::now()),
     }
 }

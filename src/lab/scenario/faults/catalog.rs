@@ -1,5 +1,7 @@
 //! The faults that the scenario offers.
 
+use crate::lab::sim::kubevirt::faults::GUEST_PANICS;
+
 /// The failure mode of a container.
 #[derive(Debug)]
 pub(crate) enum Crash {
@@ -135,6 +137,7 @@ pub(crate) const FAULTS: &[Fault] = &[
         "win2022",
         None,
     ),
+    fault(GUEST_PANICS, "VirtualMachine", "vms", "build-runner", None),
     fault(
         "image-rate-limit",
         "Deployment",

@@ -1,7 +1,7 @@
 //! The faults of KubeVirt and its guests that can be turned on while the lab runs.
 //!
 //! `POST /lab/kubevirt/NAMESPACE/VM/FAULT` gives a VM one fault, and `DELETE` ends it. A hanging
-//! shutdown lasts until it is forced.
+//! shutdown lasts until it is forced. A panic and a killed QEMU strike one instance.
 
 use serde_json::{Value, json};
 
@@ -13,7 +13,15 @@ pub(super) const MIGRATION_HANGS: &str = "migration-hangs";
 pub(super) const GUEST_CRASHES: &str = "guest-crashes";
 pub(super) const SHUTDOWN_HANGS: &str = "shutdown-hangs";
 pub(super) const NO_AGENT: &str = "no-agent";
-const OF_VMS: [&str; 5] = [
+pub(crate) const GUEST_PANICS: &str = "guest-panics";
+pub(super) const GUEST_POWERS_OFF: &str = "guest-powers-off";
+pub(super) const QEMU_KILLED: &str = "qemu-killed";
+pub(super) const DISK_FULL: &str = "disk-full";
+const OF_VMS: [&str; 9] = [
+    GUEST_PANICS,
+    GUEST_POWERS_OFF,
+    QEMU_KILLED,
+    DISK_FULL,
     MIGRATION_FAILS,
     MIGRATION_HANGS,
     GUEST_CRASHES,
@@ -45,6 +53,14 @@ fn is_on(world: &World, (kind, namespace, name): (&str, &str, &str), fault: &str
 pub(super) fn has(world: &World, vmi: &Value, fault: &str) -> bool {
     let (namespace, name) = key(vmi);
     is_on(world, (VM, namespace, name), fault)
+}
+
+/// Ends the faults that go with a VMI.
+pub(super) fn end_with(world: &World, vmi: &Value) {
+    if has(world, vmi, GUEST_PANICS) || has(world, vmi, QEMU_KILLED) {
+        let (namespace, name) = key(vmi);
+        world.set_fault(VM, (namespace.into(), name.into()), None);
+    }
 }
 
 pub(crate) fn are_snapshots_disabled(world: &World) -> bool {

@@ -4,8 +4,10 @@ use jiff::Timestamp;
 use serde_json::{Value, json};
 
 use super::{
-    CLAIM, VM, VMI, claim_of, condition, faults, has_ended, is_deleted, key, launcher, owned_by,
-    release, remove_condition, set_condition, set_phase, set_status, update,
+    CLAIM, VM, VMI, claim_of, condition, faults,
+    guest::{self, End},
+    has_ended, is_deleted, key, launcher, not_ready, owned_by, release, remove_condition,
+    set_condition, set_phase, set_status, update,
 };
 use crate::lab::{
     objects::{event, items, put, stamp, text},
@@ -22,6 +24,9 @@ pub(super) fn create(world: &World, vm: &Value, at: Timestamp) {
     let (namespace, name) = key(vm);
     let vmi = json!({"kind": VMI, "metadata": {"namespace": namespace, "name": name, "ownerReferences": owned_by(vm), "finalizers": FINALIZERS}, "spec": vm["spec"]["template"]["spec"], "status": {"phase": "Pending"}});
     put(world, vmi, at);
+    let message =
+        format!("Started the virtual machine by creating the new virtual machine instance {name}");
+    event(world, vm, false, "SuccessfulCreate", &message, at);
     if let Some(vmi) = world.find(VMI, namespace, name) {
         reconcile(world, &vmi, at);
     }
@@ -44,35 +49,43 @@ fn reconcile(world: &World, vmi: &Value, at: Timestamp) {
     let crashes = faults::has(world, vmi, faults::GUEST_CRASHES);
     match (text(vmi, "/status/phase"), launcher::guest_pod(vmi, &pods)) {
         ("" | "Pending", _) => create_pod(world, vmi, at),
-        // The guest shuts down cleanly when its pod is deleted.
-        ("Running", None) => end(world, vmi, "Succeeded", at),
-        (_, None) => end(world, vmi, "Failed", at),
+        ("Running", None) => guest::end(world, vmi, guest::ask_to_shut_down(world, vmi, at), at),
+        (_, None) => guest::end(world, vmi, End::Crash, at),
         (_, Some(pod)) if pod["status"]["phase"] != "Running" => report_scheduling(world, vmi, pod),
         (_, Some(pod)) if crashes => {
             let message = "server error. command SyncVMI failed: \"LibvirtError(Code=1, Domain=10, Message='internal error: QEMU unexpectedly closed the monitor')\"";
             event(world, vmi, true, "SyncFailed", message, at);
+            // Once the launcher has given up, virt-handler only finds its socket closed.
+            let (_, name) = key(vmi);
+            let refused = format!(
+                "cannot detect vm \"{name}\", err: dial unix /proc/self/fd/38: connect: connection refused"
+            );
+            event(world, vmi, true, "SyncFailed", &refused, at);
             launcher::complete(world, pod, at);
-            end(world, vmi, "Failed", at);
+            guest::end(world, vmi, End::Crash, at);
         }
-        ("Running", Some(_)) => {}
+        ("Running", Some(pod)) => guest::run(world, vmi, pod, at),
         (_, Some(pod)) => boot(world, vmi, pod, at),
     }
 }
 
 /// Stops the pods of a deleted VMI, and lets it go once they are gone.
 fn shut_down(world: &World, vmi: &Value, pods: &[Value], at: Timestamp) {
-    let is_ignored = vmi["status"]["phase"] == "Running"
-        && vmi["spec"]["terminationGracePeriodSeconds"] != 0
-        && faults::has(world, vmi, faults::SHUTDOWN_HANGS);
+    let is_running = vmi["status"]["phase"] == "Running";
+    let end = is_running.then(|| guest::ask_to_shut_down(world, vmi, at));
+    let is_awaited = match end {
+        Some(End::Crash) => guest::is_within_grace_period(vmi, at),
+        Some(End::Shutdown) => faults::has(world, vmi, faults::SHUTDOWN_HANGS),
+        None => false,
+    };
     if pods.is_empty() {
+        if let Some(end) = end {
+            guest::end(world, vmi, end, at);
+        }
         release(world, vmi, &FINALIZERS);
-    } else if !is_ignored {
+    } else if !is_awaited {
         launcher::stop(world, pods, at);
     }
-}
-
-fn not_ready(reason: &str, message: &str) -> Value {
-    json!({"type": "Ready", "status": "False", "reason": reason, "message": message})
 }
 
 fn claims(vmi: &Value) -> impl Iterator<Item = &str> {
@@ -111,7 +124,8 @@ fn boot(world: &World, vmi: &Value, pod: &Value, at: Timestamp) {
     let (namespace, name) = key(vmi);
     let vm = world.find(VM, namespace, name).unwrap_or_default();
     let mut conditions = vec![json!({"type": "Ready", "status": "True"})];
-    if !faults::has(world, vmi, faults::NO_AGENT) {
+    let has_agent = !faults::has(world, vmi, faults::NO_AGENT);
+    if has_agent {
         conditions.push(json!({"type": "AgentConnected", "status": "True"}));
     }
     conditions.push(match migration_blocker(world, vmi) {
@@ -123,9 +137,10 @@ fn boot(world: &World, vmi: &Value, pod: &Value, at: Timestamp) {
     let node = &pod["spec"]["nodeName"];
     let address = &pod["status"]["podIP"];
     let os = match &vm["spec"]["template"]["metadata"]["labels"]["vm.kubevirt.io/os"] {
-        Value::Null => json!({}),
-        name => json!({"prettyName": name}),
+        name if has_agent && name.is_string() => json!({"prettyName": name}),
+        _ => json!({}),
     };
+    guest::start(world, vmi, pod, at);
     update(world, vmi, |stored| {
         set_phase(stored, "Running", &stamp(at));
         let status = &mut stored["status"];
@@ -156,14 +171,4 @@ fn migration_blocker(world: &World, vmi: &Value) -> Option<(&'static str, String
     let message = "cannot migrate VMI which does not use masquerade, bridge with kubevirt.io/allow-pod-bridge-network-live-migration VM annotation or a migratable plugin to connect to the pod network";
     (first["bridge"].is_object() && !is_multus)
         .then(|| ("InterfaceNotLiveMigratable", message.to_owned()))
-}
-
-fn end(world: &World, vmi: &Value, phase: &str, at: Timestamp) {
-    let ready = not_ready("PodTerminating", "virt-launcher pod is terminating");
-    update(world, vmi, |stored| {
-        set_phase(stored, phase, &stamp(at));
-        set_condition(stored, ready);
-        remove_condition(stored, "Paused");
-        set_status(stored, "activePods", Value::Null);
-    });
 }

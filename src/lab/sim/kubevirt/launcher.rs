@@ -11,6 +11,8 @@ use crate::lab::{
 
 /// The label that holds the VM's name.
 const VM_NAME_LABEL: &str = "vm.kubevirt.io/name";
+/// The sidecar whose log is the serial console.
+pub(super) const SERIAL: &str = "guest-console-log";
 /// Memory in MiB for KubeVirt's own processes in the pod.
 const OVERHEAD_MIB: i64 = 260;
 /// MiB for each virtual CPU.
@@ -96,7 +98,9 @@ fn spec(instance: &Value) -> Value {
     {
         selector[label] = value.clone();
     }
-    json!({"containers": [{"name": "compute", "image": "quay.io/kubevirt/virt-launcher:v1.6.2", "imagePullPolicy": "IfNotPresent", "command": ["/usr/bin/virt-launcher-monitor"], "resources": {"requests": requests, "limits": devices}, "volumeMounts": mounts}], "volumes": volumes, "nodeSelector": selector, "restartPolicy": "Never", "schedulerName": "default-scheduler", "terminationGracePeriodSeconds": 210, "securityContext": {"runAsUser": 107}})
+    let image = "quay.io/kubevirt/virt-launcher:v1.6.2";
+    let serial = json!({"name": SERIAL, "image": image, "command": ["/usr/bin/virt-tail"], "restartPolicy": "Always"});
+    json!({"initContainers": [serial], "containers": [{"name": "compute", "image": image, "imagePullPolicy": "IfNotPresent", "command": ["/usr/bin/virt-launcher-monitor"], "resources": {"requests": requests, "limits": devices}, "volumeMounts": mounts}], "volumes": volumes, "nodeSelector": selector, "restartPolicy": "Never", "schedulerName": "default-scheduler", "terminationGracePeriodSeconds": 210, "securityContext": {"runAsUser": 107}})
 }
 
 /// Marks a VM's launcher pods for deletion.

@@ -1,7 +1,9 @@
-//! The simulated KubeVirt controllers. They follow recordings of v1.8 and upstream's source.
+//! The simulated KubeVirt controllers. They follow recordings of v1.8, captures of real guests on
+//! v1.6, and upstream's source.
 
 mod data_volume;
 pub(crate) mod faults;
+pub(crate) mod guest;
 mod instance;
 pub(crate) mod launcher;
 pub(crate) mod migration;
@@ -60,6 +62,10 @@ pub(crate) fn condition<'a>(object: &'a Value, kind: &str) -> Option<&'a Value> 
 /// Returns whether a condition is True.
 pub(crate) fn holds(object: &Value, kind: &str) -> bool {
     condition(object, kind).is_some_and(|condition| condition["status"] == "True")
+}
+
+fn not_ready(reason: &str, message: &str) -> Value {
+    json!({"type": "Ready", "status": "False", "reason": reason, "message": message})
 }
 
 /// Adds a condition, or replaces the one of its type.
