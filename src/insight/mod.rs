@@ -66,11 +66,14 @@ pub(crate) fn stage_line(stages: impl IntoIterator<Item = (&'static str, StageSt
     Vec::from_iter(stages).join(" ─ ")
 }
 
-/// Returns the named stages of the volume or the Secret that a diagnosis finds stuck, or nothing.
+/// Returns the named stages of the VM, the volume or the Secret that a diagnosis finds stuck, or nothing.
 pub(crate) fn stuck_path(
     inventory: &crate::inventory::Inventory,
     diagnosis: &diagnosis::Diagnosis,
 ) -> Vec<(&'static str, StageStatus)> {
+    if let Some(of_vm) = diagnosis::vm_path::stuck_path(inventory, diagnosis) {
+        return of_vm;
+    }
     let of_volume = volumes::storage_path::stuck_path(inventory, diagnosis);
     if !of_volume.is_empty() {
         return of_volume;

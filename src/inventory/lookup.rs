@@ -1,9 +1,9 @@
 //! Lookups shared by the UI and the rules.
 
-use std::sync::Arc;
+use std::{collections::BTreeMap, sync::Arc};
 
 use super::Inventory;
-use crate::domain::*;
+use crate::domain::{Hang, Text, *};
 
 impl Inventory {
     /// Returns the Proxmox VE guest that a reference names by kind, installation and VMID.
@@ -61,6 +61,22 @@ impl Inventory {
                 vmi.pods.contains(&pod.meta.uid)
                     || (vmi.pods.is_empty() && owner.is_some_and(|owner| owner.uid == vmi.meta.uid))
             })
+    }
+
+    /// Returns the launcher pod that a guest runs in now, as opposed to the target of a migration.
+    pub(crate) fn guest_pod<'a>(&'a self, vmi: &'a Vmi) -> Option<&'a Arc<Pod>> {
+        let mut pods = self.launchers(vmi);
+        pods.find(|pod| !pod.is_finished() && pod.node.as_ref() == Some(&vmi.node))
+    }
+
+    /// Returns the sign that a guest hangs, if its logs were read for a change and show one.
+    pub(crate) fn hang_of(&self, vmi: &Vmi) -> Option<Hang> {
+        self.hangs.get(&vmi.meta.uid).copied()
+    }
+
+    /// Records which guests hang, by the UID of their VMI.
+    pub(crate) fn set_hangs(&mut self, hangs: BTreeMap<Text, Hang>) {
+        self.hangs = Arc::new(hangs);
     }
 
     /// Returns the VMI that a pod runs.

@@ -82,6 +82,8 @@ pub struct Inventory {
     pub(super) details: super::Details,
     /// The server's answers on whether single objects exist. They outrank the tables.
     pub(super) checked: Arc<BTreeMap<ObjectRef, Lookup<()>>>,
+    /// The guests whose logs show that they hang, by the UID of their VMI.
+    pub(super) hangs: Arc<BTreeMap<Text, crate::domain::Hang>>,
     pub(super) keeping: Arc<super::Keeping>,
     /// Whether a typed `argocd` command goes to another Argo CD than the one that is read.
     pub(crate) is_argocd_cli_elsewhere: bool,

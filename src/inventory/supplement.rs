@@ -3,7 +3,7 @@
 use std::{collections::BTreeSet, sync::Arc};
 
 use super::{Inventory, ObjectChange, Update};
-use crate::domain::{Kind, KindStatus, Lookup, Object, ObjectRef, Text};
+use crate::domain::{Key, Kind, KindStatus, Lookup, Object, ObjectRef, Text};
 
 /// Objects that are added to a copy of the inventory while a change is planned.
 #[derive(Clone, Debug, Default)]
@@ -90,12 +90,17 @@ pub(crate) struct Basis {
     pub objects: BTreeSet<ObjectRef>,
     /// The objects of which only their existence counts.
     pub required: BTreeSet<ObjectRef>,
+    /// The VMIs whose logs are read, to see whether their guests hang.
+    pub guests: BTreeSet<Key>,
     /// Whether the keys of Sealed Secrets are listed again. It comes only with other lists.
     pub has_sealing_keys: bool,
 }
 
 impl Basis {
     pub(crate) fn is_empty(&self) -> bool {
-        self.lists.is_empty() && self.objects.is_empty() && self.required.is_empty()
+        self.lists.is_empty()
+            && self.objects.is_empty()
+            && self.required.is_empty()
+            && self.guests.is_empty()
     }
 }

@@ -42,7 +42,7 @@ use crate::{
     gate::{Glass, ReadOnly, Rules, reveal::Revealed},
     insight::{
         alerts::Alerts,
-        incidents::Scan,
+        incidents::{Incident, Scan},
         timeline::{ChangeKind, TimedChange, timeline},
     },
     inventory::Inventory,
@@ -446,9 +446,13 @@ impl App {
 
     /// Links the alerts to the incidents of the last scan.
     fn link_alerts(&mut self) {
+        self.derived.alerts = Alerts::link(&self.inventory, self.scanned_incidents());
+    }
+
+    /// The incidents of the last scan.
+    pub(super) fn scanned_incidents(&self) -> &[Incident] {
         let scan = self.scans.found.as_ref();
-        let incidents = scan.map_or(&[] as &[_], |scan| &scan.incidents);
-        self.derived.alerts = Alerts::link(&self.inventory, incidents);
+        scan.map_or(&[], |scan| &scan.incidents)
     }
 
     /// Links the alerts again if other ones were read.
@@ -548,7 +552,7 @@ impl App {
             namespaces: self.derived.totals.namespaces.as_ref(),
             containers: &[],
             pods_of: None,
-            incidents: scan.map_or(&[], |scan| &scan.incidents),
+            incidents: self.scanned_incidents(),
             alerts: self
                 .derived
                 .alerts

@@ -1,20 +1,24 @@
 //! The scheduling rules of a pod spec: node selector, affinity, tolerations, spread, pod-level resources.
 
-use crate::domain::{Labels, Meta, Node, NodeTerm, PodSpec, PodTerm, Port, Spread, Taint, Text};
+use crate::domain::{
+    Labels, Meta, Node, NodeTerm, PodSpec, PodTerm, Port, Requirement, Spread, Taint, Text,
+};
 
 impl NodeTerm {
     /// Whether `node` meets all requirements of the term. An empty term matches no node.
     pub fn accepts(&self, node: &Node) -> bool {
+        !(self.labels.is_empty() && self.fields.is_empty()) && self.unmet_by(node).next().is_none()
+    }
+
+    /// Returns the requirements that `node` does not meet.
+    pub(crate) fn unmet_by(&self, node: &Node) -> impl Iterator<Item = &Requirement> {
         let label = |key: &str| node.meta.labels.get(key).map(|value| &**value);
-        !(self.labels.is_empty() && self.fields.is_empty())
-            && self
-                .labels
-                .iter()
-                .all(|requirement| requirement.accepts(label(&requirement.key)))
-            && self
-                .fields
-                .iter()
-                .all(|requirement| requirement.accepts(Some(node.meta.name())))
+        let labels = self
+            .labels
+            .iter()
+            .filter(move |one| !one.accepts(label(&one.key)));
+        let fields = self.fields.iter();
+        labels.chain(fields.filter(|one| !one.accepts(Some(node.meta.name()))))
     }
 }
 

@@ -534,6 +534,14 @@ pub struct Requirement {
     pub values: List<Text>,
 }
 
+/// As in `zone In a|b`.
+impl std::fmt::Display for Requirement {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let text = format!("{} {} {}", self.key, self.operator, self.values.join("|"));
+        f.write_str(text.trim_end())
+    }
+}
+
 impl Requirement {
     /// Whether a label value (or its absence) meets it.
     pub fn accepts(&self, value: Option<&str>) -> bool {

@@ -51,9 +51,7 @@ impl Vm {
         let is_normal = match &*self.status {
             // During a restart, the request to start is pending.
             "Stopped" => &*self.run_strategy != "Always" || !self.pending.is_empty(),
-            "Paused" => conditions
-                .condition("Paused")
-                .is_none_or(|paused| &*paused.reason != "PausedIOError"),
+            "Paused" => !has_io_error(conditions),
             "Stopping" | "Terminating" | "Provisioning" | "WaitingForReceiver" => true,
             "" | "Running" | "Starting" | "Migrating" => !conditions.fails("Synchronized"),
             _ => false,
@@ -84,12 +82,10 @@ impl Vm {
         }
     }
 
-    /// Its printable status, and whether it must be restarted.
-    pub(crate) fn status_text(&self) -> String {
-        match self.restart_required() {
-            Some(_) => format!("{}, restart required", self.status),
-            None => self.status.to_string(),
-        }
+    /// Whether its VMI has failed and no other has taken its place. KubeVirt prints `Stopped`.
+    pub(crate) fn has_crashed(&self, vmi: Option<&Vmi>) -> bool {
+        let has_failed = |vmi: &Vmi| vmi.phase == "Failed" && vmi.meta.deleting.is_none();
+        self.status == "Stopped" && self.run_strategy != "Halted" && vmi.is_some_and(has_failed)
     }
 
     /// Returns the conditions that indicate a problem and have a message.
@@ -126,6 +122,21 @@ fn problem_conditions(conditions: &[Condition]) -> impl Iterator<Item = &Conditi
         .filter(|condition| !matches!(&*condition.kind, "LiveMigratable" | "StorageLiveMigratable"))
 }
 
+/// Whether QEMU has paused the guest, because a disk could not be read or written.
+fn has_io_error(conditions: &[Condition]) -> bool {
+    let paused = conditions.condition("Paused");
+    paused.is_some_and(|paused| paused.reason == "PausedIOError")
+}
+
+/// The sign that a guest has stopped working. KubeVirt still reports it as running and ready.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Hang {
+    /// Its serial log ends with a kernel panic.
+    Panic,
+    /// Its agent is connected, and does not answer.
+    SilentAgent,
+}
+
 /// The hardware and placement of a VM.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct VmSpec {
@@ -136,6 +147,12 @@ pub struct VmSpec {
     pub memory: Quantity,
     /// CPU model; may be empty.
     pub cpu_model: Text,
+    /// QEMU's machine type; may be empty.
+    pub machine_type: Text,
+    /// Whether `terminationGracePeriodSeconds` is 0.
+    pub has_no_grace_period: bool,
+    /// Whether the feature ACPI is switched off.
+    pub has_no_acpi: bool,
     /// Disks and their sources.
     pub disks: Vec<Disk>,
     /// Interfaces: name and binding (`masquerade`, `bridge`, …), and its network (`pod` or a NAD).
@@ -151,6 +168,11 @@ pub struct VmSpec {
 }
 
 impl VmSpec {
+    /// Returns the names of the PVCs behind its disks.
+    pub(crate) fn claims(&self) -> impl Iterator<Item = &Text> {
+        self.disks.iter().filter_map(|disk| disk.source.claim())
+    }
+
     /// Virtual CPUs, at least 1.
     pub fn vcpus(&self) -> u32 {
         let (cores, sockets, threads) = self.topology;
@@ -291,6 +313,16 @@ impl Vmi {
     /// Whether its guest is paused.
     pub(crate) fn is_paused(&self) -> bool {
         self.conditions.as_slice().holds("Paused")
+    }
+
+    /// Whether its guest is paused because of a disk error.
+    pub(crate) fn has_io_error(&self) -> bool {
+        self.is_paused() && has_io_error(&self.conditions)
+    }
+
+    /// Whether its guest agent is connected. That stays so while the guest is paused, or hangs.
+    pub(crate) fn has_agent(&self) -> bool {
+        self.conditions.as_slice().holds("AgentConnected")
     }
 
     /// Returns the current size, including hot-plugged CPUs and memory.

@@ -34,7 +34,7 @@ pub(crate) use not_modelled::NOT_MODELLED;
 pub(crate) use overview::CapacityOverview;
 pub use request::WorkloadRequest;
 pub(crate) use request::{Footprint, sizes};
-pub(crate) use scheduler::is_hotplug_pod;
+pub(crate) use scheduler::{KVM, SCHEDULABLE, is_hotplug_pod};
 pub(crate) use storage::{ClassUse, classes};
 pub(crate) use utilization::{Compute, Utilization, format_share};
 pub use what_if::{what_if, with_reserve};

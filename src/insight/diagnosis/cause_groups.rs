@@ -34,6 +34,17 @@ pub(crate) const INSUFFICIENT_RESOURCE: &[&str] = &[
     causes::INSUFFICIENT_MEMORY,
 ];
 
+/// The guest of a VM does no work, although KubeVirt reports it as running or stopped.
+pub(crate) const GUEST_IS_DOWN: &[&str] = &[
+    causes::GUEST_BOOT_FAILED,
+    causes::GUEST_FAILS_PROBE,
+    causes::GUEST_HUNG,
+    causes::GUEST_KEEPS_CRASHING,
+    causes::GUEST_PANICKED,
+    causes::GUEST_POWERS_OFF,
+    causes::VM_CRASHED,
+];
+
 /// A volume group of LVMS fails.
 pub(crate) const LVM: &[&str] = &[
     causes::LVM_NO_AVAILABLE_DEVICE,

@@ -66,7 +66,7 @@ impl Conclusion {
         }
     }
 
-    /// Returns the stages to show: those of its repair, or else of the volume or the Secret that is stuck.
+    /// Returns the stages to show: those of its repair, or else of what is stuck.
     pub(crate) fn stages(&self, inventory: &Inventory) -> Vec<(&'static str, StageStatus)> {
         match &self.repair {
             Some(repair) => repair.stages().into(),

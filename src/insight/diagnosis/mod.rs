@@ -30,6 +30,7 @@ pub(super) mod secret_path;
 mod spec;
 pub(crate) mod trail;
 mod types;
+pub(super) mod vm_path;
 
 use std::sync::Arc;
 
@@ -57,7 +58,9 @@ pub(crate) use logs::{
     gist::gist,
     line::{Role, level, role},
 };
-pub(crate) use lookup::{log_tail::compacted, shares::Share, similar::is_typo};
+pub(crate) use lookup::{
+    attempts::Attempt, guest_logs, log_tail::compacted, shares::Share, similar::is_typo,
+};
 pub(crate) use reads::{
     MAX_SAMPLED_PODS, Reads, add_unread, ready_logs, sampled_logs, unread_ready_workloads,
 };

@@ -54,6 +54,11 @@ pub(super) fn subjects(inventory: &Inventory, namespace: &str) -> BTreeSet<Objec
             .in_namespace(namespace)
             .map(|vmi| vmi.reference()),
     );
+    // between two instances
+    let vms = inventory.vms.in_namespace(namespace);
+    let vms =
+        vms.filter(|vm| vm.run_strategy != "Halted" && inventory.vmis.get(&vm.meta.key).is_none());
+    all.extend(vms.map(|vm| vm.reference()));
     let pods = inventory.pods.in_namespace(namespace);
     all.extend(
         pods.filter(|pod| needs_own_diagnosis(inventory, pod))
@@ -128,6 +133,7 @@ fn needs_own_diagnosis(inventory: &Inventory, pod: &Pod) -> bool {
             "ReplicaSet" => !inventory.deployments.is_empty(),
             "StatefulSet" => !inventory.stateful_sets.is_empty(),
             "DaemonSet" => !inventory.daemon_sets.is_empty(),
+            "VirtualMachineInstance" => !inventory.vmis.is_empty(),
             _ => false,
         });
     pod.phase != "Succeeded"

@@ -210,7 +210,11 @@ impl<'a> IncidentBuilder<'a> {
                 let other = &merged[*at].incident;
                 if other.root == incident.root {
                     is_workload(&incident.root)
-                        && (rank(incident) < confidence::LIKELY || is_lead(incident))
+                        && (rank(incident) < confidence::LIKELY
+                            || is_lead(incident)
+                            || [incident, other]
+                                .iter()
+                                .any(|one| one.cause == causes::VIRT_HANDLER_NOT_RUNNING))
                 } else {
                     other.confidence >= incident.confidence
                 }

@@ -11,8 +11,8 @@ use crate::{
     insight::{
         Level,
         diagnosis::{
-            Conclusion, Description, Diagnosis, DiagnosisInput, Keep, causes, confidence, is_large,
-            is_shipped, secret_path,
+            Conclusion, Description, Diagnosis, DiagnosisInput, Keep, cause_groups, causes,
+            confidence, is_large, is_shipped, secret_path,
         },
         health::{
             crashes::first_crash,
@@ -281,7 +281,7 @@ fn symptom_subjects(input: &DiagnosisInput<'_>) -> Vec<Symptom> {
 }
 
 /// Builds the symptom of an object whose fault only its diagnosis reveals. It is critical if
-/// traffic is lost.
+/// traffic is lost, or a guest is down.
 fn symptom_from_diagnosis(object: ObjectRef, diagnosis: &Diagnosis) -> Symptom {
     let confidence = diagnosis.first().map_or(0.0, |cause| cause.confidence);
     let carries_traffic = matches!(&*object.kind, "Service" | "Ingress" | "Gateway")
@@ -297,7 +297,10 @@ fn symptom_from_diagnosis(object: ObjectRef, diagnosis: &Diagnosis) -> Symptom {
     let is_deleted = diagnosis
         .first()
         .is_some_and(|cause| cause.id == causes::WAITS_FOR_GUARD);
-    let is_critical = is_down && !is_user_of_writer && !is_deleted;
+    let is_guest_down = diagnosis
+        .first()
+        .is_some_and(|cause| cause_groups::GUEST_IS_DOWN.contains(&&*cause.id));
+    let is_critical = is_down && !is_user_of_writer && !is_deleted || is_guest_down;
     Symptom {
         level: if is_critical {
             Level::Critical

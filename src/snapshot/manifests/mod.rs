@@ -22,6 +22,7 @@ use crate::{
         CacheMode, ChartCache, Checkouts, Defect, DeployedDirectory, Rendered, Unrendered,
         comparison::DeployedPaths, header_defect, is_kustomization, mistyped_in, without_schemas,
     },
+    insight::diagnosis::guest_logs,
     inventory::Inventory,
     sources::{
         config_data::SecretAccess,
@@ -68,9 +69,11 @@ pub(crate) fn read_dump(
     secrets: &SecretAccess,
     charts: CacheMode,
 ) -> Result<(Dump, Option<Manifests>), DumpError> {
-    with_progress(path, |progress| {
-        read_watched(path, progress, secrets, charts)
-    })
+    let read = |progress: &DumpProgress| read_watched(path, progress, secrets, charts);
+    let (mut dump, manifests) = with_progress(path, read)?;
+    let hangs = guest_logs::hangs(&dump.inventory, &dump.logs, dump.now);
+    dump.inventory.set_hangs(hangs);
+    Ok((dump, manifests))
 }
 
 fn read_watched(

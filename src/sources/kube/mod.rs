@@ -32,7 +32,9 @@ pub(crate) use client::{
 pub(in crate::sources) use decode::crd::Json;
 pub(crate) use decode::manifest::{Manifest, ManifestReader, SplitList, each_manifest};
 pub use decode::read_list;
-pub(crate) use decode::single::{decode_migration, decode_pv, decode_pvc, decode_vm, decode_vmi};
+pub(crate) use decode::single::{
+    decode_event, decode_migration, decode_pv, decode_pvc, decode_vm, decode_vmi,
+};
 pub(crate) use driver::ListSource;
 pub use driver::ReadMode;
 pub(crate) use fresh::FreshReadError;

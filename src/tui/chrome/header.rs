@@ -17,7 +17,7 @@ use crate::{
         app::{App, StartMode},
         forwards,
         keymap::action::Act,
-        kinds::destination_namespace,
+        kinds::{VmStatus, destination_namespace},
         overview, requests,
     },
 };
@@ -308,7 +308,7 @@ fn shares(app: &App) -> (Vec<Part>, Vec<Part>) {
     };
     let vms = inventory.vms.iter();
     let vms = vms.filter(|vm| app.shows_namespace(vm.meta.namespace()));
-    let vms = vms.map(|vm| &*vm.status == "Running");
+    let vms = vms.map(|vm| VmStatus::of(inventory, app.scanned_incidents(), vm).word == "Running");
     let guests = inventory.proxmox.values().flat_map(|state| &state.guests);
     let guests = guests.filter(|guest| !guest.template);
     let guests = guests.map(|guest| &*guest.status == "running");

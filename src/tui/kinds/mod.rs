@@ -37,7 +37,7 @@ pub(crate) use proxmox::{guests::guest_level, storages::storage_fill, tasks::des
 pub(super) use server::server_list;
 pub(crate) use status::state_at;
 pub(crate) use storage::{claim_level, claim_status};
-pub(crate) use vms::{status_level, vm_level};
+pub(crate) use vms::VmStatus;
 
 use super::{
     detail::builder::Lines,

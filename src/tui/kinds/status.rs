@@ -6,7 +6,7 @@ use super::{
     other::other_level,
     pods::pod_level,
     storage::{claim_level, claim_status, volume_level},
-    vms::vm_level,
+    vms::VmStatus,
     workloads::{job_state, workload_level},
 };
 use crate::{
@@ -44,8 +44,8 @@ fn state_of(inventory: &Inventory, object: &Object) -> (String, Level) {
         ),
         Object::Vmi(vmi) => (vmi.phase.to_string(), other_level(object)),
         Object::Vm(vm) => {
-            let vmi = inventory.vmis.get(&vm.meta.key);
-            (vm.status.to_string(), vm_level(vm, vmi.map(|vmi| &**vmi)))
+            let status = VmStatus::of(inventory, &[], vm);
+            (status.word.into(), status.row_level)
         }
         Object::DataVolume(volume) => (
             format!("{} {}", volume.phase, volume.progress),

@@ -6,7 +6,8 @@ use crate::{
         CompactSort, Condition, ConditionStatus, Conditions, DataVolume, DiskSource, Key,
         Migration, MigrationState, ObjectRef, Quantity, Vm, VmSize, VmSpec, Vmi, counted,
     },
-    insight::{capacity::Level, vm_fate::is_pinned},
+    insight::{capacity::Level, diagnosis::causes, incidents::Incident, vm_fate::is_pinned},
+    inventory::Inventory,
     text::{self, bytes},
     tui::{
         detail::{builder::Lines, line::DetailLine},
@@ -22,17 +23,50 @@ fn running<'a>(source: &TableData<'a>, vm: &Vm) -> Option<&'a Vmi> {
     vmi.filter(|vmi| !vmi.has_ended())
 }
 
-/// Returns the level of a VM. A running VM that is not migratable is a warning.
-pub(crate) fn vm_level(vm: &Vm, vmi: Option<&Vmi>) -> Level {
-    let not_migratable = vmi.is_some_and(|vmi| vmi.conditions.as_slice().fails("LiveMigratable"));
-    match status_level(vm) {
-        Level::Ok if not_migratable && &*vm.status == "Running" => Level::Warning,
-        level => level,
+/// The status of a VM as the lists show it.
+pub(crate) struct VmStatus<'a> {
+    pub word: &'a str,
+    pub level: Level,
+    /// The level of its row. A running VM that is not migratable is a warning.
+    pub row_level: Level,
+}
+
+impl<'a> VmStatus<'a> {
+    /// KubeVirt prints `Stopped` for a guest that has crashed, and `Running` for one that hangs.
+    pub(crate) fn of(inventory: &Inventory, incidents: &[Incident], vm: &'a Vm) -> Self {
+        let vmi = inventory.vmis.get(&vm.meta.key).map(|vmi| &**vmi);
+        let (word, level) = match hang_of(incidents, vm) {
+            _ if vm.has_crashed(vmi) => ("Crashed", Level::Critical),
+            Some(word) if vm.status == "Running" => (word, Level::Critical),
+            _ => (&*vm.status, status_level(vm)),
+        };
+        let is_immobile = vmi.is_some_and(|vmi| vmi.conditions.as_slice().fails("LiveMigratable"));
+        let row_level = match level {
+            Level::Ok if is_immobile && vm.status == "Running" => Level::Warning,
+            level => level,
+        };
+        Self {
+            word,
+            level,
+            row_level,
+        }
     }
 }
 
-/// Returns the level for the status and the conditions of a VM, without its VMI.
-pub(crate) fn status_level(vm: &Vm) -> Level {
+/// Returns the word for a guest that an incident finds hanging.
+fn hang_of(incidents: &[Incident], vm: &Vm) -> Option<&'static str> {
+    let mut own = incidents
+        .iter()
+        .filter(|incident| incident.root.key == vm.meta.key);
+    own.find_map(|incident| match &*incident.cause {
+        causes::GUEST_PANICKED => Some("Panicked"),
+        causes::GUEST_HUNG => Some("Hung"),
+        _ => None,
+    })
+}
+
+/// Returns the level for the status and the conditions that KubeVirt reports.
+fn status_level(vm: &Vm) -> Level {
     match &*vm.status {
         _ if vm.conditions.as_slice().holds("Failure") => Level::Critical,
         "Stopped" => Level::Off,
@@ -69,8 +103,10 @@ pub(super) static VMS: TableSpec<Vm> = TableSpec {
     fields: &[
         namespace().rank(2).reported(),
         name().reported(),
-        ColumnSpec::<Vm>::new("STATUS", |_, vm| {
-            Cell::text(vm.status_text()).level(status_level(vm))
+        ColumnSpec::<Vm>::new("STATUS", |source, vm| {
+            let status = VmStatus::of(source.inventory, source.incidents, vm);
+            let restart = vm.restart_required().map_or("", |_| ", restart required");
+            Cell::text(format!("{}{restart}", status.word)).level(status.level)
         })
         .between(8, 36)
         .essential(32)
@@ -117,10 +153,12 @@ pub(super) static VMS: TableSpec<Vm> = TableSpec {
         .rank(1)
         .reported(),
         ColumnSpec::<Vm>::new("AGENT", |source, vm| {
+            // it stays connected while its guest hangs
+            let connected = hang_of(source.incidents, vm).map_or("●", |_| "✖");
             Cell::text(condition_label(
                 running(source, vm),
                 "AgentConnected",
-                "●",
+                connected,
                 "✖",
             ))
         })
@@ -160,7 +198,7 @@ pub(super) static VMS: TableSpec<Vm> = TableSpec {
         labels(),
     ],
     each: |source, _, row| source.inventory.vms.iter().for_each(row),
-    level: |source, vm| vm_level(vm, running(source, vm)),
+    level: |source, vm| VmStatus::of(source.inventory, source.incidents, vm).row_level,
     cacheable: false,
     worst_first: true,
     accessors: RowAccessors::of_object(|vm| object_ref("VirtualMachine", vm)),

@@ -8,14 +8,8 @@ use super::{
 };
 use crate::{
     domain::{CompactSort, Conditions, Kind, Vm, Vmi},
-    insight::capacity::Level,
     text::{bytes, fit_name, pad},
-    tui::{
-        app::App,
-        kinds::{status_level, vm_level},
-        resources::namespace,
-        widgets::fresh_mark,
-    },
+    tui::{app::App, kinds::VmStatus, resources::namespace, widgets::fresh_mark},
 };
 
 /// Width from which the name of a node is shortened.
@@ -27,7 +21,7 @@ const NOTE_WIDTH: usize = 14;
 struct VmRow<'a> {
     vm: &'a Vm,
     vmi: Option<&'a Vmi>,
-    level: Level,
+    status: VmStatus<'a>,
     node: String,
     size: String,
 }
@@ -41,10 +35,10 @@ pub(super) fn pane(app: &App, width: u16) -> Pane {
         .filter(|vm| app.shows_namespace(vm.meta.namespace()))
         .map(|vm| vm_row(app, vm))
         .collect();
-    rows.compact_sort_by_key(|row| attention_order(row.level));
+    rows.compact_sort_by_key(|row| attention_order(row.status.row_level));
     let running = rows
         .iter()
-        .filter(|row| &*row.vm.status == "Running")
+        .filter(|row| row.status.word == "Running")
         .count();
     let widths = fitted_widths(&rows, width);
     let count = match rows.len() {
@@ -55,7 +49,7 @@ pub(super) fn pane(app: &App, width: u16) -> Pane {
     Pane {
         title: titled("VMs", freshness, &count),
         mark: fresh_mark(freshness, app.now),
-        brief: tally(&app.theme, rows.iter().map(|row| row.level)),
+        brief: tally(&app.theme, rows.iter().map(|row| row.status.row_level)),
         lines: rows
             .iter()
             .map(|row| line(app, row, widths, width))
@@ -70,7 +64,7 @@ pub(super) fn pane(app: &App, width: u16) -> Pane {
 /// the size is left out, and then the name and the node share what is left.
 fn fitted_widths(rows: &[VmRow<'_>], width: u16) -> [usize; 4] {
     let name = column(rows.iter().map(|row| &**row.vm.meta.name()), 4, 24);
-    let status = column(rows.iter().map(|row| &*row.vm.status), 7, 24);
+    let status = column(rows.iter().map(|row| row.status.word), 7, 24);
     let node = column(rows.iter().map(|row| row.node.as_str()), 4, 16);
     let size = column(rows.iter().map(|row| row.size.as_str()), 4, 12) + GAP;
     let has_notes = rows.iter().any(|row| row.vmi.is_some());
@@ -93,7 +87,7 @@ fn vm_row<'a>(app: &'a App, vm: &'a Vm) -> VmRow<'a> {
     VmRow {
         vm,
         vmi,
-        level: vm_level(vm, vmi),
+        status: VmStatus::of(&app.inventory, app.scanned_incidents(), vm),
         node: node.to_owned(),
         size: app.inventory.vm_size(vm).map_or_else(
             || "size unknown".into(),
@@ -133,7 +127,7 @@ fn notes(vm: &Vm, vmi: Option<&Vmi>) -> (Vec<String>, bool) {
             None => "not migratable".into(),
         });
     }
-    if vmi.phase == "Running" && !conditions.holds("AgentConnected") {
+    if vmi.phase == "Running" && !vmi.has_agent() {
         notes.push("no agent".into());
     }
     let has_warning = !notes.is_empty();
@@ -160,7 +154,7 @@ fn describe_blocker(reason: &str) -> Option<&'static str> {
 
 fn line(app: &App, row: &VmRow<'_>, widths: [usize; 4], width: u16) -> PaneLine {
     let theme = &app.theme;
-    let (symbol, style) = theme.symbol(row.level);
+    let (symbol, style) = theme.symbol(row.status.row_level);
     let (notes, has_warning) = notes(row.vm, row.vmi);
     let [name, status, node, size] = widths;
     let rest = usize::from(width).saturating_sub(INDENT + widths.iter().sum::<usize>() + 3 * GAP);
@@ -168,11 +162,11 @@ fn line(app: &App, row: &VmRow<'_>, widths: [usize; 4], width: u16) -> PaneLine 
         Span::styled(format!(" {symbol} "), style),
         Span::styled(
             pad(&fit_name(row.vm.meta.name(), name), name + GAP, false),
-            theme.name(row.level),
+            theme.name(row.status.row_level),
         ),
         Span::styled(
-            pad(&row.vm.status, status + GAP, false),
-            theme.level(status_level(row.vm)),
+            pad(row.status.word, status + GAP, false),
+            theme.level(row.status.level),
         ),
         Span::styled(pad(&fit_name(&row.node, node), node, false), theme.dim()),
         Span::styled(pad(&row.size, size, true), theme.dim()),

@@ -41,6 +41,8 @@ pub fn owned_by(kind: &str, name: &str) -> Value {
 pub struct Cluster {
     objects: Vec<Value>,
     logs: Vec<(String, String)>,
+    /// The kubelet's statistics of volumes.
+    volumes: Vec<Value>,
 }
 
 impl Cluster {
@@ -55,6 +57,7 @@ impl Cluster {
         let empty = Self {
             objects: Vec::new(),
             logs: Vec::new(),
+            volumes: Vec::new(),
         };
         empty
             .add("v1", "Node", "n1", node)
@@ -243,10 +246,27 @@ impl Cluster {
         self
     }
 
-    /// Writes the objects and the logs as a dump.
+    /// Has the kubelet of `n1` report a PVC as this many percent full.
+    pub fn using(mut self, pvc: &str, percent: u64) -> Self {
+        let reference = json!({"namespace": "shop", "name": pvc});
+        self.volumes.push(json!({
+            "name": pvc, "pvcRef": reference, "time": ago(5),
+            "capacityBytes": 100 << 20, "usedBytes": percent << 20, "availableBytes": (100 - percent) << 20,
+        }));
+        self
+    }
+
+    /// Writes the objects, the logs and the statistics as a dump.
     pub fn write(&self, folder: &Path) {
         let list = json!({"apiVersion": "v1", "kind": "List", "items": self.objects});
         std::fs::write(folder.join("objects.json"), list.to_string()).unwrap();
+        if !self.volumes.is_empty() {
+            let pod =
+                json!({"podRef": {"namespace": "shop", "name": "any"}, "volume": self.volumes});
+            let summary = json!({"node": {"nodeName": "n1"}, "pods": [pod]});
+            std::fs::create_dir_all(folder.join("usage")).unwrap();
+            std::fs::write(folder.join("usage/stats-n1.json"), summary.to_string()).unwrap();
+        }
         for (path, text) in &self.logs {
             let file = folder.join("logs/shop").join(path);
             std::fs::create_dir_all(file.parent().unwrap()).unwrap();

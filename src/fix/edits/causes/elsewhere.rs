@@ -7,6 +7,17 @@ use crate::{
     inventory::Inventory,
 };
 
+/// Runbooks whose fix is in the guest of a VM.
+const IN_GUEST: [&str; 7] = [
+    causes::GUEST_AGENT_DISCONNECTED,
+    causes::GUEST_AGENT_MISSING,
+    causes::GUEST_BOOT_FAILED,
+    causes::GUEST_HUNG,
+    causes::GUEST_NOT_BOOTED,
+    causes::GUEST_PANICKED,
+    causes::GUEST_POWERS_OFF,
+];
+
 /// Runbooks whose fix is made on the server that provides the storage.
 const ON_STORAGE_SERVER: [&str; 9] = [
     causes::BACKEND_OUT_OF_SPACE,
@@ -69,7 +80,7 @@ fn place(input: &FixInput<'_>, cause: &Cause) -> Option<String> {
         _ if IN_SECRET.contains(&id) => format!("in the value of a Secret {SECRET_SOURCE}"),
         _ if object.kind == "Node" => format!("on node {}", object.key.name),
         _ if ON_STORAGE_SERVER.contains(&id) => storage_server(input, cause),
-        _ if id == causes::GUEST_AGENT_MISSING => format!("inside VM {}", object.key),
+        _ if IN_GUEST.contains(&id) => format!("inside VM {}", object.key),
         Via::Ansible => node(inventory, cause),
         _ if ON_NODE.contains(&id) => node(inventory, cause),
         Via::BreakGlass => "in the cluster, as a manual step".to_owned(),

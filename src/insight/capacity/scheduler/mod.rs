@@ -17,8 +17,7 @@ mod snapshot;
 mod topology;
 
 pub(super) use guarantee::risks;
-pub(crate) use kubevirt::is_hotplug_pod;
-pub(super) use kubevirt::{KVM, SCHEDULABLE};
+pub(crate) use kubevirt::{KVM, SCHEDULABLE, is_hotplug_pod};
 pub(super) use refusal::{Obstacle, Refusal, VOLUME_AFFINITY};
 pub(super) use request::Incoming;
 pub(crate) use schedule::Scoring;

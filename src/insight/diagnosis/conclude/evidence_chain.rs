@@ -117,8 +117,6 @@ fn state(cx: &Context<'_>, object: &Object) -> Vec<Evidence> {
     let reference = object.reference();
     let mut evidence = Vec::new();
     let conditions: &[Condition] = match object {
-        Object::Vm(vm) => &vm.conditions,
-        Object::Vmi(vmi) => &vmi.conditions,
         Object::DataVolume(data_volume) => &data_volume.conditions,
         Object::Job(job) => &job.conditions,
         Object::Node(node) => &node.conditions,
@@ -169,6 +167,12 @@ fn state(cx: &Context<'_>, object: &Object) -> Vec<Evidence> {
     let failing = conditions
         .iter()
         .filter(|own| own.is_bad() && !own.message.is_empty());
+    let failing: Vec<&Condition> = match object {
+        Object::Vm(vm) => vm.complaints().collect(),
+        Object::Vmi(vmi) => vmi.complaints().collect(),
+        _ => failing.collect(),
+    };
+    let failing = failing.into_iter();
     evidence.extend(failing.map(|own| conditions::signal(&reference, own).evidence()));
     evidence.extend(events(cx, object, &reference));
     evidence

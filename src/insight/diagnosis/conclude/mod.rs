@@ -18,6 +18,7 @@ mod scc;
 mod steps;
 mod title;
 mod typed;
+mod vm;
 
 use crate::{
     domain::ObjectRef,
@@ -60,6 +61,7 @@ pub(super) fn settle(cx: &mut Context<'_>, fault: bool) -> Vec<Finding> {
     let mut findings = rank::ranked(cx.inventory(), findings);
     for finding in &mut findings {
         advice::look_up(cx, finding);
+        vm::look_up(cx.inventory(), finding);
         kept::look_up(cx, finding);
         scc::look_up(cx.inventory(), finding);
     }
@@ -112,6 +114,7 @@ pub(super) fn cause(cx: &Context<'_>, subject: &ObjectRef, finding: &mut Finding
     advice::name_intended(cx.inventory(), finding);
     let mut cause = render::cause(cx, finding);
     place::to_template(cx, &mut cause);
+    vm::name_fields(&mut cause);
     cause
 }
 

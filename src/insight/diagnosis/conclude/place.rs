@@ -66,6 +66,7 @@ pub(super) fn at_source(cx: &Context<'_>, mut finding: Finding) -> Finding {
         | (_, causes::PARENT_DATASET_MISSING | causes::CSI_SHARE_REFUSED) => {
             provisioner(cx, &finding.object)
         }
+        (causes::VM_DISK_TOO_SMALL, _) => super::vm::small_claim(cx.inventory(), &mut finding),
         (causes::DISK_FULL, _) => only_pvc(cx.inventory(), &finding.object),
         (causes::DATAVOLUME_IMPORT_FAILED, _) => super::typed::owners(cx, &finding.object)
             .find(|owner| owner.kind == Kind::DataVolume.as_str())

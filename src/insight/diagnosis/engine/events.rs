@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use crate::{
-    domain::{Conditions, ContainerStatus, Event, Meta, Pod, Text, Time},
+    domain::{Conditions, ContainerStatus, Event, Kind, Meta, Pod, Text, Time},
     insight::diagnosis::{
         engine::{context::Context, signal::Signal},
-        logs::retry::{Indirect, follows_from},
+        logs::retry::{Indirect, follows_from, is_conflict},
         lookup::success,
     },
 };
@@ -81,7 +81,7 @@ impl<'a> Context<'a> {
         event.last.is_some() && event.last < success
     }
 
-    /// Whether a failure event no longer counts: another one among `events` reports success or says
+    /// Whether a failure event no longer counts: it is a conflict, another one among `events` reports success or says
     /// why the operation fails, or its object has got past that step. The success event may have expired.
     pub(crate) fn is_past(&self, event: &Event, events: &[&Arc<Event>]) -> bool {
         let pod = || {
@@ -99,6 +99,7 @@ impl<'a> Context<'a> {
             pod.is_finished() && ends.any(|end| end.started.is_some())
         };
         is_resolved(event, events)
+            || is_conflict(&event.message)
             || self.has_worked_since(event)
             || other_attempts(event, events)
                 .any(|other| is_retry_of(event, other) || is_replaced_by(event, other))
@@ -109,6 +110,11 @@ impl<'a> Context<'a> {
                     .is_some_and(|node| node.conditions.as_slice().holds("Ready")),
                 "FailedMount" | "FailedAttachVolume" | "FailedCreatePodSandBox" => {
                     pod().is_some_and(|pod| has_run(pod))
+                }
+                "SyncFailed" if event.about_kind == Kind::Vmi.as_str() => {
+                    let vmi = self.inventory().vmis.get(&event.about);
+                    let started = vmi.and_then(|vmi| vmi.running_since);
+                    event.last.is_some() && event.last < started
                 }
                 _ => false,
             }

@@ -406,7 +406,7 @@ pub(crate) fn message(line: &str) -> String {
 /// Joins the message and error fields of a structured line.
 fn message_with_error(value: impl Fn(&str) -> Option<String>) -> Option<String> {
     let message_keys = ["msg", "message", "log_message", "@message", "event"];
-    let error_keys = ["error", "err", "exception"];
+    let error_keys = ["error", "err", "exception", "reason"];
     let first = |keys: &[&str]| keys.iter().find_map(|key| value(key));
     match (first(&message_keys), first(&error_keys)) {
         (Some(message), Some(error)) => Some(format!("{message}: {error}")),

@@ -22,6 +22,7 @@ const WORDINGS: [(Indirect, &[&str]); 3] = [
     (Indirect::NoAnswer, &[
         "deadlineexceeded", "deadline exceeded", "timed out waiting", "context canceled", "csi.sock",
         "reading from server: eof", "transport is closing", "status code received from server: 502",
+        "cannot detect vm", "dial unix /proc/self/fd",
     ]),
 ];
 
@@ -33,6 +34,12 @@ impl Indirect {
         });
         PHRASES.first_in(&error.to_ascii_lowercase())
     }
+}
+
+/// Whether the API server has refused a write that was based on an older version of the object.
+/// Controllers meet that in normal work, and try again.
+pub(crate) fn is_conflict(error: &str) -> bool {
+    error.contains("the object has been modified")
 }
 
 /// Whether an error is only what the retry of an operation meets after the `first` error.

@@ -6,11 +6,16 @@ use std::{
 };
 
 use crate::{
-    domain::{CompactSort, Custom, LogKey, Object, ObjectRef, Pod, Text, Time},
+    domain::{CompactSort, Custom, Kind, LogKey, Object, ObjectRef, Pod, Text, Time},
     insight::diagnosis::{
         Evidence, LazyRegex, confidence,
         engine::{context::Context, signal::Signal},
-        logs::{compact, digest::Entry},
+        logs::{
+            compact,
+            digest::Entry,
+            line,
+            retry::{Indirect, is_conflict},
+        },
         lookup::{operator_records, success, words},
     },
 };
@@ -58,16 +63,71 @@ pub(crate) fn is_outdated(entry: &Entry, created: Option<Time>) -> bool {
     times.is_some_and(|(created, last)| created.duration_since(last).as_secs() > RETRY_SECONDS)
 }
 
-/// Whether a record is from before an object was created, or before it last worked.
-fn is_past(cx: &Context<'_>, entry: &Entry, object: &ObjectRef) -> bool {
+/// Whether a record is a conflict, or is from before an object was created or last worked.
+pub(crate) fn is_past(cx: &Context<'_>, entry: &Entry, object: &ObjectRef) -> bool {
+    if is_conflict(&entry.text) {
+        return true;
+    }
     let Some(found) = cx.inventory().object(object) else {
         return false;
     };
     let success = match &found {
         Object::Custom(custom) => success::last_success(custom),
+        Object::Vm(_) | Object::Vmi(_) => {
+            let vmi = cx.inventory().vmis.get(&object.key);
+            vmi.and_then(|vmi| vmi.running_since)
+        }
         _ => None,
     };
     is_outdated(entry, found.meta().created.time()) || entry.time.is_some() && entry.time < success
+}
+
+/// Returns the first error of the last attempt, among the errors of one log about one object. The
+/// later ones follow from it. One that only reports a time-out or a retry counts last.
+pub(crate) fn first_of_attempt<'e>(errors: &[&'e Entry]) -> Option<&'e Entry> {
+    let last = *errors.last()?;
+    let gives_reason = |entry: &&Entry| Indirect::from_error(&entry.text).is_none();
+    let recent = errors.iter().copied();
+    let recent = recent.filter(|entry| !is_outdated(entry, last.time));
+    let mut reasons = recent.filter(gives_reason);
+    let first = reasons
+        .clone()
+        .find(|entry| operator_records::is_same_attempt(&entry.text, &last.text));
+    first.or_else(|| reasons.next_back()).or(Some(last))
+}
+
+/// Returns an operator's record as a signal of the object that it is about. KubeVirt's `msg` is the
+/// same for all errors, and its other fields hide the `reason`.
+pub(crate) fn said_of(object: &ObjectRef, key: &LogKey, entry: &Entry) -> Signal {
+    let text = match Kind::parse(&object.kind) {
+        Some(Kind::Vm | Kind::Vmi) => line::message(&entry.text),
+        _ => entry.text.clone(),
+    };
+    Signal::line(object, "event:Said", key, &text, None)
+}
+
+/// Returns the first error of the last attempt that a controller has logged about an object.
+pub(crate) fn first_error_of(
+    cx: &mut Context<'_>,
+    controller: &str,
+    object: &ObjectRef,
+) -> Option<Signal> {
+    let pods = pods_of(cx, controller);
+    let logs = cx.input.logs;
+    let logs = pods.iter().flat_map(|pod| {
+        let of_pod = logs.of_pod(pod.meta.namespace(), pod.meta.name());
+        of_pod.map(|(key, _)| (&pod.meta.key, key))
+    });
+    let errors = logs.filter_map(|(pod, key)| {
+        let digest = cx.digest(key)?;
+        let errors = digest.errors().filter(|entry| {
+            operator_records::is_about(pod, &entry.text, object) && !is_past(cx, entry, object)
+        });
+        let first = first_of_attempt(&Vec::from_iter(errors))?;
+        Some((first.time, said_of(object, key, first)))
+    });
+    let (_, newest) = errors.max_by_key(|(time, _)| *time)?;
+    Some(newest)
 }
 
 /// Returns the errors in the fetched logs of a pod.
@@ -84,11 +144,12 @@ pub(crate) fn errors(cx: &Context<'_>, pod: &Pod, topic: &str) -> Vec<Signal> {
     errors
 }
 
-/// Returns a controller's last error about an object, or else its last one about itself.
+/// Returns the error of a controller's last attempt at an object, or else its last one about itself.
 fn last_error(cx: &Context<'_>, key: &LogKey, object: &ObjectRef) -> Option<Entry> {
     let digest = cx.digest(key)?;
     let current = || digest.errors().filter(|entry| !is_past(cx, entry, object));
-    let named = current().rfind(|entry| line_mentions(key, &entry.text, object));
+    let named = current().filter(|entry| line_mentions(key, &entry.text, object));
+    let named = first_of_attempt(&Vec::from_iter(named));
     let is_about_itself = |entry: &&Entry| {
         !names_an_object(&entry.text) && !operator_records::is_about_an_item(&entry.text)
     };
@@ -171,13 +232,14 @@ pub(crate) fn match_mentions(cx: &mut Context<'_>) {
                     && names_kind(&entry.text, object)
                     && !is_past(cx, entry, object)
             });
-            let last: BTreeMap<&LogKey, &Entry> = lines.take(MAX_CONTAINERS * 8).collect();
-            for (key, entry) in last {
-                apply_mention(
-                    cx,
-                    &Signal::line(object, "event:Said", key, &entry.text, None),
-                    cause_known,
-                );
+            let mut by_log: BTreeMap<&LogKey, Vec<&Entry>> = BTreeMap::new();
+            for (key, entry) in lines.take(MAX_CONTAINERS * 8) {
+                by_log.entry(key).or_default().push(entry);
+            }
+            for (key, errors) in by_log {
+                if let Some(entry) = first_of_attempt(&errors) {
+                    apply_mention(cx, &said_of(object, key, entry), cause_known);
+                }
             }
         }
     }
@@ -190,7 +252,7 @@ pub(crate) fn match_errors_of(cx: &mut Context<'_>, controller: &Pod, object: &O
         cx.request_log(controller, &container.name);
         let key = LogKey::of(&controller.meta.key, &container.name, false);
         if let Some(entry) = last_error(cx, &key, object) {
-            cx.match_runbooks(&Signal::line(object, "event:Said", &key, &entry.text, None));
+            cx.match_runbooks(&said_of(object, &key, &entry));
         }
     }
 }

@@ -2,9 +2,11 @@
 //! runbooks, but none diagnoses another object.
 
 pub(crate) mod attachments;
+pub(crate) mod attempts;
 pub(crate) mod conditions;
 pub(crate) mod controller_logs;
 pub(crate) mod csi_drivers;
+pub(crate) mod guest_logs;
 pub(crate) mod hostnames;
 pub(crate) mod intended;
 pub(crate) mod listeners;

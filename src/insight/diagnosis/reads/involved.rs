@@ -3,7 +3,7 @@
 use std::{iter::once, sync::Arc};
 
 use crate::{
-    domain::{CompactSort, Object, ObjectRef, Pod, distinct, distinct_by},
+    domain::{CompactSort, Kind, Object, ObjectRef, Pod, distinct, distinct_by},
     insight::{
         diagnosis::{Diagnosis, DiagnosisInput},
         graph::{Graph, Relation, SEARCHED_BYTES},
@@ -35,6 +35,9 @@ pub(super) fn pods(inventory: &Inventory, graph: &Graph<'_>, of: &Diagnosis) -> 
             Some(Object::Pod(pod)) => vec![pod],
             Some(Object::Workload(workload)) => graph.pods_of(&workload),
             Some(Object::Job(_)) => graph.pods(&graph.targets(object, Relation::Owns)),
+            Some(Object::Vm(_) | Object::Vmi(_)) => {
+                graph.pods(&graph.sources(&Kind::Vmi.at(&object.key), Relation::MadeFrom))
+            }
             Some(Object::Service(_)) => graph.pods_behind(&object.key),
             _ => {
                 let backends = graph.targets(object, Relation::RefersTo).into_iter();

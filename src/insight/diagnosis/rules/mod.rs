@@ -15,6 +15,7 @@ pub(crate) mod namespace;
 pub(crate) mod network;
 pub(crate) mod node;
 pub(crate) mod openshift;
+pub(crate) mod operator_errors;
 pub(crate) mod pod;
 pub(crate) mod proxmox;
 pub(crate) mod quota;
@@ -170,7 +171,8 @@ pub(crate) fn examine_subject(cx: &mut Context<'_>, object: &Object) -> bool {
             _ => false,
         }
         || predecessor::examine(cx, object)
-        || lost_data::examine_user(cx, object);
+        || lost_data::examine_user(cx, object)
+        || operator_errors::examine(cx, object);
     let fault = fault || secrets::users::while_ready(cx, object);
     let fault = lost_data::examine(cx, object) || fault;
     // whatever else is wrong, a restart must not be the first thing that is tried

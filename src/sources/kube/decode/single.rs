@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use super::crd::Json;
 use crate::{
-    domain::{Claim, Kind, Migration, Object, Vm, Vmi, Volume},
+    domain::{Claim, Event, Kind, Migration, Object, Vm, Vmi, Volume},
     sources::kube::translate::Translator,
 };
 
@@ -32,6 +32,13 @@ pub(crate) fn decode_pv(object: &Value) -> Option<Arc<Volume>> {
 pub(crate) fn decode_pvc(object: &Value) -> Option<Arc<Claim>> {
     match decode(Kind::Claim, object)? {
         Object::Claim(pvc) => Some(pvc),
+        _ => None,
+    }
+}
+
+pub(crate) fn decode_event(object: &Value) -> Option<Arc<Event>> {
+    match decode(Kind::Event, object)? {
+        Object::Event(event) => Some(event),
         _ => None,
     }
 }

@@ -1,10 +1,11 @@
 //! VMs whose instances fail. Between two attempts no VMI exists, so the VM's `startFailure` and the
 //! events of its deleted VMIs are all that is left.
 
-use std::cmp::Reverse;
+use std::sync::Arc;
 
+use super::launch;
 use crate::{
-    domain::{CompactSort, Event, Key, Kind, Meta, StartFailure, Vm, Vmi, counted, distinct_by},
+    domain::{Key, Kind, StartFailure, Vm, Vmi, counted},
     insight::{
         diagnosis::{
             Evidence, causes, confidence,
@@ -13,15 +14,14 @@ use crate::{
                 findings::Finding,
                 signal::{Signal, field},
             },
+            lookup::attempts::{self, Attempt},
         },
-        vm_fate::RunStrategy,
+        vm_fate::{RunStrategy, VmRequest, VmState},
     },
 };
 
 /// Seconds after its time at which the next attempt of a crash loop is over.
 const ATTEMPT: i64 = 300;
-/// Maximum number of events to quote, each with a different reason.
-const MAX_EVENTS: usize = 3;
 
 /// Reports a VMI that has failed, or a VM in a crash loop. Returns whether it is either.
 pub(super) fn examine(cx: &mut Context<'_>, key: &Key) -> bool {
@@ -33,8 +33,24 @@ pub(super) fn examine(cx: &mut Context<'_>, key: &Key) -> bool {
     if is_halted || failed.is_none() && !is_looping {
         return false;
     }
-    let mut evidence = warnings(cx, key, vm.map(|vm| &**vm));
-    let error = evidence.first().map(|item| item.quote.clone());
+    let object = vm.map_or_else(|| Kind::Vmi.at(key), |vm| vm.reference());
+    let attempts = attempts::of_vm(cx.inventory(), key);
+    // The next attempt of a loop may have begun, and have no error yet.
+    let has_failed = |attempt: &&Attempt<'_>| attempt.end().or(attempt.first_error()).is_some();
+    let attempt = attempts.iter().rfind(has_failed);
+    let event = attempt.and_then(Attempt::first_error);
+    // Once a guest runs, virt-handler also logs errors that do it no harm.
+    let has_run = failed.is_some_and(|vmi| vmi.running_since.is_some());
+    let error = if has_run {
+        event.map(Signal::event)
+    } else {
+        launch::first_error(cx, &object, event)
+    };
+    if let Some(error) = &error {
+        cx.match_runbooks(error);
+    }
+    let end = attempt.and_then(Attempt::end).map(Signal::event);
+    let mut evidence = Vec::from_iter(error.iter().chain(&end).map(Signal::evidence));
     let failure = vm.and_then(|vm| Some((vm, vm.start_failure?)));
     evidence.extend(failure.map(|(vm, failure)| quote(vm, failure)));
     evidence.extend(failed.map(|vmi| field(&vmi.reference(), "status.phase", "Failed")));
@@ -43,11 +59,18 @@ pub(super) fn examine(cx: &mut Context<'_>, key: &Key) -> bool {
         1 => "once".to_owned(),
         count => format!("{count} times"),
     });
+    let is_startable = |vm: &&Arc<Vm>| {
+        let state = VmState::of_vm(vm, Some(cx.inventory()));
+        state.refusal(VmRequest::Start).is_none()
+    };
     let facts = [
         ("times", times.as_deref().unwrap_or_default()),
-        ("error", error.as_deref().unwrap_or_default()),
+        ("error", error.as_ref().map_or("", |error| &error.text)),
+        (
+            "stopped",
+            vm.filter(is_startable).map_or("", |vm| vm.meta.name()),
+        ),
     ];
-    let object = vm.map_or_else(|| Kind::Vmi.at(key), |vm| vm.reference());
     cx.fail(format!("the guest of VM {key} has failed"), "");
     let finding = Finding::new(causes::VM_CRASHED, &object, confidence::LIKELY)
         .evidence(evidence)
@@ -66,31 +89,6 @@ fn is_looping(cx: &Context<'_>, vm: &Vm, vmi: Option<&Vmi>) -> bool {
     vmi.is_none_or(|vmi| vmi.phase != "Running")
         && (vm.status == "CrashLoopBackOff"
             || vm.status == "Starting" && vm.start_failure.is_some_and(is_current))
-}
-
-/// Matches the warnings of all VMIs of a VM against the runbooks. Returns the newest one of each
-/// reason, the longest first.
-fn warnings(cx: &mut Context<'_>, key: &Key, vm: Option<&Vm>) -> Vec<Evidence> {
-    let any_instance = Meta {
-        key: key.clone(),
-        ..Meta::default()
-    };
-    let created = vm.and_then(|vm| vm.meta.created.time());
-    let is_relevant = |event: &Event| {
-        event.warning
-            && !event.reason.contains("Migrat")
-            && (event.last.is_none() || event.last >= created)
-    };
-    let kind = Kind::Vmi.as_str();
-    cx.read_events(kind, &any_instance, is_relevant);
-    let events = cx.inventory().events_about(kind, &any_instance);
-    let newest = events.into_iter().rev().filter(|event| is_relevant(event));
-    let mut evidence: Vec<Evidence> = distinct_by(newest, |event| event.reason.clone())
-        .take(MAX_EVENTS)
-        .map(|event| Signal::event(event).evidence())
-        .collect();
-    evidence.compact_sort_by_key(|item| Reverse(item.quote.len()));
-    evidence
 }
 
 fn quote(vm: &Vm, failure: StartFailure) -> Evidence {

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use super::constraints;
 use crate::{
     domain::{Condition, DiskSource, Key, Pod, Vm, VmSpec, Vmi},
     insight::diagnosis::{
@@ -100,6 +101,16 @@ fn correction(
             };
             (!has_node(&vmi.spec) && has_node(&vm.spec))
                 .then(|| pair("spec.nodeSelector", selector(&vmi.spec), selector(&vm.spec)))
+        }
+        causes::VM_HARDWARE_UNSUPPORTED | causes::NODE_CPU_MODEL_INCOMPATIBLE => {
+            let setting = found.facts.get("setting")?;
+            let (old, new) = match setting.as_str() {
+                constraints::MACHINE_TYPE => (&vmi.spec.machine_type, &vm.spec.machine_type),
+                constraints::CPU_MODEL => (&vmi.spec.cpu_model, &vm.spec.cpu_model),
+                _ => return None,
+            };
+            (!new.is_empty() && new != old)
+                .then(|| pair(&format!("spec.{setting}"), old.to_string(), new.to_string()))
         }
         causes::PVC_MISSING => dropped("spec.volumes", "claim"),
         causes::MISSING_SECRET => dropped("spec.volumes", "secret"),

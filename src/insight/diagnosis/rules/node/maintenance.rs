@@ -3,27 +3,23 @@
 use std::sync::Arc;
 
 use crate::{
-    domain::{DisruptionBudget, Kind, Node, Pod, Time},
+    domain::{DisruptionBudget, Kind, Node, Pod, Vmi},
     insight::{
         diagnosis::{
             Evidence, causes, confidence,
             engine::{comparison::Comparison, context::Context, findings::Finding, signal::field},
-            lookup::{
-                controller_logs,
-                pod_stage::{self, Stage},
-            },
+            lookup::controller_logs,
             rules::{
-                kubevirt::{migratable, migration, vm},
+                kubevirt::{handler, migratable, migration},
                 node::update,
                 scheduling,
             },
         },
         upgrades::node_update::{self, REASON},
+        vm_fate::{Disruption, Fate, fate},
     },
 };
 
-/// Seconds without a heartbeat after which virt-handler counts as hung. It sends one every minute.
-const HEARTBEAT: i64 = 300;
 /// Seconds after which a drain counts as blocked.
 const LONG_DRAIN: i64 = 900;
 /// Pod names of controllers that drain nodes for maintenance.
@@ -31,13 +27,14 @@ const DRAINERS: [&str; 2] = ["machine-config-controller", "kured"];
 
 /// Checks cordon, update, drain and virt-handler. Returns whether one of them is a fault.
 pub(crate) fn examine(cx: &mut Context<'_>, node: &Node) -> bool {
-    let stuck = node.unschedulable && (drain(cx, node) || evacuations(cx, node));
+    let stuck =
+        node.unschedulable && (drain(cx, node) || evacuations(cx, node) || immobile_vms(cx, node));
     let fault = if node_update::is_updating(node) || node_update::has_failed(node) {
         stuck || update::examine(cx, node)
     } else {
         cordon(cx, node) | stuck
     };
-    fault | (!node_update::is_rebooting(node, cx.input.now) && virt_handler(cx, node))
+    fault | handler::examine_node(cx, node)
 }
 
 /// Reports the VMs that were evicted from a node and do not get off it.
@@ -50,6 +47,28 @@ fn evacuations(cx: &mut Context<'_>, node: &Node) -> bool {
                 cx.fail(format!("VM {} blocks the drain", vmi.meta.key), "");
                 is_blocked = true;
             }
+        });
+    }
+    is_blocked
+}
+
+/// Reports the VMs on a cordoned node whose eviction KubeVirt refuses. A drain that was typed leaves
+/// no other trace of that.
+fn immobile_vms(cx: &mut Context<'_>, node: &Node) -> bool {
+    if node_update::is_updating(node) || scheduling::waits_for_cordoned(cx) {
+        return false;
+    }
+    let inventory = cx.inventory();
+    let blocks = |vmi: &&Arc<Vmi>| {
+        vmi.node == *node.meta.name()
+            && !vmi.has_ended()
+            && matches!(fate(inventory, vmi, Disruption::Eviction), Fate::Blocks(_))
+    };
+    let mut is_blocked = false;
+    for vmi in inventory.vmis.iter().filter(blocks) {
+        let object = vmi.reference();
+        cx.descend(&object, |cx| {
+            is_blocked |= migratable::examine(cx, vmi, &object)
         });
     }
     is_blocked
@@ -176,50 +195,4 @@ fn eviction_blocked(
         .facts(&facts)
         .confirmed_by(values);
     cx.report(finding);
-}
-
-/// Reports a hung virt-handler: no VM can start although the node is ready.
-fn virt_handler(cx: &mut Context<'_>, node: &Node) -> bool {
-    if !node.meta.labels.is("kubevirt.io/schedulable", "false") {
-        return false;
-    }
-    let is_handler = |pod: &&Arc<Pod>| {
-        let mut owners = pod.meta.owners.iter();
-        owners.any(|owner| &*owner.name == vm::HANDLER)
-    };
-    let Some(handler) = cx.inventory().pods_on(node.meta.name()).find(is_handler) else {
-        return false;
-    };
-    let handler = handler.clone();
-    let heartbeat = node.meta.annotations.get("kubevirt.io/heartbeat");
-    let last: Option<Time> = heartbeat.and_then(|time| time.parse().ok());
-    let hung = last.is_some_and(|last| cx.is_older_than(last, HEARTBEAT))
-        || pod_stage::stage(cx, &handler) != Stage::Healthy;
-    cx.expect(
-        !hung,
-        "virt-handler responds on the node",
-        "virt-handler does not respond on the node",
-        last.map_or_else(
-            || handler.status_word(),
-            |last| format!("last heartbeat at {last}"),
-        ),
-    );
-    if !hung {
-        return false;
-    }
-    let object = node.reference();
-    let label = "metadata.labels[kubevirt.io/schedulable]";
-    let mut evidence = vec![field(&object, label, "kubevirt.io/schedulable=false")];
-    let beat = "metadata.annotations[kubevirt.io/heartbeat]";
-    evidence.extend(heartbeat.map(|time| field(&object, beat, &**time)));
-    evidence.extend(cx.last_event(&object, &node.meta, "NodeUnresponsive"));
-    let values = Comparison::differs(evidence[0].clone(), "kubevirt.io/schedulable=true");
-    let cause = causes::VIRT_HANDLER_NOT_RUNNING;
-    let facts = [("nodes", &**node.meta.name())];
-    let finding = Finding::new(cause, &handler.reference(), confidence::CONFIRMED)
-        .evidence(evidence)
-        .facts(&facts)
-        .confirmed_by(values);
-    cx.report(finding);
-    true
 }

@@ -19,10 +19,11 @@ pub(crate) fn of(cx: &Context<'_>, pod: &Pod, status: &ContainerStatus) -> Vec<S
     if end.is_some_and(|end| end.reason == "OOMKilled") {
         return Vec::new();
     }
-    let ended = if end.is_some_and(|end| !end.message.is_empty()) {
-        ended(pod, status)
-    } else {
-        None
+    let ended = match end.map(|end| end.message.trim().lines().count()) {
+        None | Some(0) => None,
+        Some(1) => ended(pod, status),
+        // With FallbackToLogsOnError it is the end of the log, most of which is no error.
+        Some(_) => log_tail::termination_error(cx, pod, status).map(|(signal, _)| signal),
     };
     let mut all = Vec::from_iter(waiting(pod, status).filter(is_runtime_error).or(ended));
     let probes = ["liveness", "startup", "readiness"].into_iter();

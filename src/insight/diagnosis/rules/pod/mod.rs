@@ -27,7 +27,9 @@ use crate::{
                 similar,
             },
             rules::{
-                fallback, lost_data, node,
+                fallback,
+                kubevirt::guest,
+                lost_data, node,
                 resolve::{self, call::unlogged},
                 scheduling,
                 storage::{attach, mount, pvc, restore},
@@ -264,6 +266,10 @@ fn missing_claim<T>(cx: &mut Context<'_>, pod: &Pod, key: &Key, claim: &Lookup<T
 
 /// Checks for problems that a ready pod can still have. Returns whether it is failing.
 pub(crate) fn while_ready(cx: &mut Context<'_>, pod: &Pod) -> bool {
+    // The logs of a launcher are about its guest.
+    if let Some(vmi) = cx.inventory().vmi_controlling(pod) {
+        return pod.is_ready() && guest::examine_hang(cx, vmi);
+    }
     let before = cx.findings.mark();
     pod.is_ready()
         && pod.meta.deleting.is_none()

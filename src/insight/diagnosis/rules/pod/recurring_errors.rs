@@ -87,8 +87,8 @@ fn is_callers_fault(cx: &mut Context<'_>, server: &Pod, error: &Repeated) -> boo
 fn container(cx: &mut Context<'_>, pod: &Pod, log: &RunningLog<'_>) -> bool {
     let all = log.digest.repeated.iter();
     let all = all.filter(|error| log_tail::is_own(pod, &error.entry));
-    let (of_resources, of_program): (Vec<_>, Vec<_>) =
-        all.partition(|error| operator_records::is_left_to_resource(cx, pod, &error.entry));
+    let (of_objects, of_program): (Vec<_>, Vec<_>) =
+        all.partition(|error| operator_records::is_left_to_object(cx, pod, &error.entry));
     let (ongoing, stopped): (Vec<_>, Vec<_>) = of_program
         .into_iter()
         .partition(|error| log.is_ongoing(cx, error));
@@ -105,9 +105,9 @@ fn container(cx: &mut Context<'_>, pod: &Pod, log: &RunningLog<'_>) -> bool {
         let title = format!("The log of {}", log.key.container);
         match log.digest.length {
             0 => cx.unknown(format!("{title} was not checked"), "it is empty"),
-            _ if of_resources.iter().any(|error| log.is_ongoing(cx, error)) => cx.unknown(
+            _ if of_objects.iter().any(|error| log.is_ongoing(cx, error)) => cx.unknown(
                 format!("{title} repeats errors that were not checked"),
-                "the status of each custom resource is checked instead",
+                "they are about other objects, which are checked instead",
             ),
             lines => cx.pass(
                 format!("{title} shows no ongoing failure"),

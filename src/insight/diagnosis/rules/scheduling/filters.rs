@@ -37,15 +37,21 @@ fn taint<'a>(pod: &Pod, node: &'a Node) -> Option<&'a Taint> {
     }
 }
 
+/// Nodes that pass the cordon and taint filters, and so reach that of the selector.
+pub(crate) fn reached_nodes<'a>(
+    inventory: &'a Inventory,
+    pod: &Pod,
+) -> impl Iterator<Item = &'a Node> {
+    let nodes = inventory.nodes.iter().map(|node| &**node);
+    nodes.filter(|node| !is_cordoned(pod, node) && taint(pod, node).is_none())
+}
+
 /// Nodes that pass the cordon, taint and selector filters.
 pub(crate) fn eligible_nodes<'a>(
     inventory: &'a Inventory,
     pod: &Pod,
 ) -> impl Iterator<Item = &'a Node> {
-    let nodes = inventory.nodes.iter().map(|node| &**node);
-    nodes.filter(|node| {
-        !is_cordoned(pod, node) && taint(pod, node).is_none() && pod.spec.selects(node)
-    })
+    reached_nodes(inventory, pod).filter(|node| pod.spec.selects(node))
 }
 
 /// Allocatable minus requests, for one resource of a node.
@@ -116,7 +122,7 @@ pub(crate) fn of<'a>(inventory: &'a Inventory, pod: &Pod, part: &Clause) -> Vec<
     } else if cause == Some(causes::NODE_CORDONED) {
         all.filter(|node| is_cordoned(pod, node)).collect()
     } else if cause == Some(causes::NODE_SELECTOR_MISMATCH) {
-        let reached = all.filter(|node| !is_cordoned(pod, node) && taint(pod, node).is_none());
+        let reached = reached_nodes(inventory, pod);
         reached.filter(|node| !pod.spec.selects(node)).collect()
     } else if let Some(resource) = part.reason.strip_prefix("Insufficient ") {
         eligible_nodes(inventory, pod)

@@ -9,7 +9,7 @@ use crate::{
             signal::{field, uses},
         },
         rules::{
-            kubevirt::memory,
+            kubevirt::{constraints, memory},
             node,
             scheduling::{filters, outlook},
         },
@@ -40,9 +40,12 @@ pub(crate) fn clause_facts(
         causes::INSUFFICIENT_EXTENDED_RESOURCE | causes::KVM_UNAVAILABLE => {
             let resource = reason.trim_start_matches("Insufficient ").to_owned();
             facts.extend(resource_facts(cx, pod, &resource, evidence));
+            if pod.meta.runs_vm() {
+                facts.push(("requested_in", constraints::requesting(&resource).into()));
+            }
             facts.push(("resource", resource));
         }
-        causes::NODE_SELECTOR_MISMATCH | causes::NODE_CPU_MODEL_INCOMPATIBLE => {
+        causes::NODE_SELECTOR_MISMATCH => {
             let wanted = wanted_labels(pod);
             if !wanted.is_empty() {
                 evidence.push(field(&object, "spec.nodeSelector", wanted.clone()));
@@ -180,14 +183,8 @@ fn wanted_labels(pod: &Pod) -> String {
         .map(|(key, value)| format!("{key}={value}"))
         .collect();
     for term in &pod.spec.affinity.node_required {
-        for want in term.labels.iter().chain(&term.fields) {
-            let values: Vec<&str> = want.values.iter().map(|value| &**value).collect();
-            terms.push(
-                format!("{} {} {}", want.key, want.operator, values.join("|"))
-                    .trim_end()
-                    .to_owned(),
-            );
-        }
+        let required = term.labels.iter().chain(&term.fields);
+        terms.extend(required.map(ToString::to_string));
     }
     terms.join(", ")
 }

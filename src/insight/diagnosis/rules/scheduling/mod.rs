@@ -12,7 +12,7 @@ use self::{
 };
 use super::{
     component,
-    kubevirt::{migration, vm},
+    kubevirt::{constraints, migration},
     node, pod,
     storage::lvms,
 };
@@ -82,10 +82,6 @@ pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod) {
         event.warning && &*event.reason != "FailedScheduling"
     });
     pod::claims(cx, pod);
-    if pod.spec.node_selector.is("kubevirt.io/schedulable", "true") {
-        let evidence = vm::scheduling_evidence(cx, pod);
-        vm::handler(cx, &object, evidence);
-    }
     let before = cx.findings.mark();
     let is_migrating = |vmi: &Vmi| migration::has_source(vmi, &workloads::launcher_pods(cx, vmi));
     if let Some(vmi) = cx.inventory().vmi_of(pod).filter(|vmi| is_migrating(vmi)) {
@@ -217,7 +213,11 @@ fn read_message(cx: &mut Context<'_>, pod: &Pod, signal: &Signal) {
             format!("cannot be scheduled: {}", part.reason),
             node_list.clone(),
         );
-        let mut evidence = vec![quoted(signal, part)];
+        let refusal = quoted(signal, part);
+        if constraints::trace(cx, pod, (cause, &part.reason), &refusal, confidence) {
+            continue;
+        }
+        let mut evidence = vec![refusal];
         evidence.extend(
             nodes
                 .first()
@@ -321,9 +321,6 @@ fn missing_on_its_node(parts: &[Clause]) -> bool {
 fn refine_cause(cx: &mut Context<'_>, pod: &Pod, cause: &'static str) -> &'static str {
     match cause {
         causes::NODE_NOT_READY => node::common_cause(cx),
-        causes::NODE_SELECTOR_MISMATCH if migration::missing_cpu(cx, pod, "").is_some() => {
-            causes::NODE_CPU_MODEL_INCOMPATIBLE
-        }
         causes::BACKEND_OUT_OF_SPACE => {
             let inventory = cx.inventory();
             for claim in pod.claims().filter_map(|key| inventory.claims.get(&key)) {

@@ -134,6 +134,9 @@ impl Translator {
             topology: topology(domain),
             memory: first_amount(domain, &memory),
             cpu_model: self.text(domain.text("cpu.model")),
+            machine_type: self.text(domain.text("machine.type")),
+            has_no_grace_period: *spec.at("terminationGracePeriodSeconds").0 == 0,
+            has_no_acpi: *domain.at("features.acpi.enabled").0 == false,
             disks: spec
                 .list("volumes")
                 .map(|volume| self.disk(volume))

@@ -1,6 +1,9 @@
 //! An operator's records and an object's old events count only for that object, and only until it works.
 
+use serde_json::Value;
+
 use super::{external::*, *};
+use crate::common::cluster::ago;
 
 /// A log in JSON that has repeated a record until now.
 fn repeating(record: &Value) -> String {
@@ -45,9 +48,65 @@ fn a_record_about_a_resource_is_no_incident_of_its_operator() {
         .assert_one_incident("resource-health-degraded", "Queue/orders");
 
     let without_status = with_queue("True").patch("Queue", "orders", json!({"status": null}));
-    without_status
+    let cause = without_status
         .log("api", &log)
-        .assert_one_incident("recurring-error", "Deployment/api");
+        .assert_one_incident("recurring-error", "Queue/orders");
+    let title = "api keeps failing at Queue orders: Reconciler error: cannot size the queue";
+    assert!(cause.title.ends_with(title), "{cause:?}");
+}
+
+#[test]
+fn a_conflict_is_nothing_and_a_program_that_names_itself_still_fails() {
+    let conflict = r#"Operation cannot be fulfilled on queues "orders": the object has been modified; please apply your changes to the latest version and try again"#;
+    let without_status = with_queue("True").patch("Queue", "orders", json!({"status": null}));
+    for record in [
+        reconciler_error("Queue", "orders", conflict),
+        json!({"level": "error", "msg": "Status update failed", "error": conflict}),
+    ] {
+        let cluster = without_status.clone().log("api", &repeating(&record));
+        cluster.assert_no_incidents();
+    }
+    let warned = without_status.warning("Queue", "orders", "UpdateFailed", conflict);
+    warned.assert_no_incidents();
+
+    let record = |name: &str, uid: &str| json!({"level": "error", "msg": "Sync failed", "reason": "the moon is in the way", "namespace": "shop", "name": name, "uid": uid});
+    let logging = |record: Value| with_queue("True").log("api", &repeating(&record));
+    logging(record("gone", "0b6c5a1e-7a43-4a0e-9f51-3c2d1e0f9a87")).assert_no_incidents();
+    for own in [record("api", ""), record("alice", "42")] {
+        let cause = logging(own).assert_one_incident("recurring-error", "Deployment/api");
+        assert!(cause.title.ends_with("the moon is in the way"), "{cause:?}");
+    }
+}
+
+#[test]
+fn the_first_error_of_a_run_is_the_cause() {
+    let record = |run: &str, second: u32, error: &str| {
+        let mut record = reconciler_error("Queue", "orders", error);
+        record["reconcileID"] = json!(run);
+        record["ts"] = json!(ago(i64::from(60 - second)));
+        format!("{record}\n")
+    };
+    let runs = |errors: &[&str]| {
+        let run = |nth: u32| {
+            let lines = errors
+                .iter()
+                .map(move |error| record(&format!("r{nth}"), nth * 10, error));
+            lines.collect::<String>()
+        };
+        let log: String = (0..5).map(run).collect();
+        let cluster = with_queue("True").patch("Queue", "orders", json!({"status": null}));
+        let cause = cluster
+            .log("api", &log)
+            .assert_one_incident("recurring-error", "Queue/orders");
+        cause.title
+    };
+    let title = runs(&["cannot size the queue", "cleanup has failed"]);
+    assert!(title.ends_with("cannot size the queue"), "{title}");
+    let title = runs(&[
+        "request timed out waiting for the broker",
+        "cannot size the queue",
+    ]);
+    assert!(title.ends_with("cannot size the queue"), "{title}");
 }
 
 #[test]

@@ -1,5 +1,9 @@
 //! KubeVirt VMs: one incident for each fault, and none for a pause or a restart.
 
+mod constraints;
+mod guests;
+mod launch;
+
 use redbutton::internal::{
     domain::Key,
     insight::diagnosis::{CheckResult, Diagnosis},
@@ -61,6 +65,68 @@ fn in_state(cluster: Cluster, status: &str, phase: &str, conditions: &[Value]) -
 fn without_instance(status: Value) -> Cluster {
     let cluster = running().without(VMI, "mail").without("Pod", "launcher");
     cluster.patch(VM, "mail", json!({"status": status}))
+}
+
+/// Adds an event about the VMI of `mail` with this UID, which occurred once.
+fn event(
+    cluster: Cluster,
+    uid: &str,
+    seconds: i64,
+    (kind, reason, message): (&str, &str, &str),
+) -> Cluster {
+    let about = json!({"kind": VMI, "namespace": "shop", "name": "mail", "uid": uid});
+    let body = json!({
+        "involvedObject": about, "type": kind, "reason": reason, "message": message, "count": 1,
+        "firstTimestamp": ago(seconds), "lastTimestamp": ago(seconds),
+    });
+    cluster.add(
+        "v1",
+        "Event",
+        &format!("mail.{uid}.{seconds}.{reason}"),
+        body,
+    )
+}
+
+/// Gives the VM, its VMI and its pod the disk `root` on the PVC `spool`.
+fn with_disk(cluster: Cluster) -> Cluster {
+    let volumes =
+        json!({"volumes": [{"name": "root", "persistentVolumeClaim": {"claimName": "spool"}}]});
+    cluster
+        .patch(VM, "mail", json!({"spec": {"template": {"spec": volumes}}}))
+        .patch(VMI, "mail", json!({"spec": volumes}))
+        .patch("Pod", "launcher", json!({"spec": volumes}))
+        .add(
+            "v1",
+            "PersistentVolumeClaim",
+            "spool",
+            json!({"status": {"phase": "Bound"}}),
+        )
+}
+
+/// Returns the screen after these keys.
+fn screen_after(cluster: &Cluster, keys: &str) -> String {
+    let folder = tempfile::tempdir().unwrap();
+    cluster.write(folder.path());
+    let mut app = app_on(dump::read(folder.path()).unwrap(), theme("dark"));
+    press(&mut app, keys);
+    drawn(&mut app, 200, 60)
+}
+
+/// Returns what `redbutton` prints for a dump of the cluster.
+fn printed(cluster: &Cluster, arguments: &[&str]) -> String {
+    let folder = tempfile::tempdir().unwrap();
+    cluster.write(folder.path());
+    let home = tempfile::tempdir().unwrap();
+    let output = std::process::Command::new(env!("CARGO_BIN_EXE_redbutton"))
+        .env_clear()
+        .env("HOME", home.path())
+        .arg("--dump")
+        .arg(folder.path())
+        .args(["--now", &ago(0)])
+        .args(arguments)
+        .output()
+        .unwrap();
+    String::from_utf8(output.stdout).unwrap()
 }
 
 fn passed(found: &Diagnosis) -> Vec<&str> {
@@ -206,15 +272,11 @@ fn a_required_restart_shows_in_the_diagnosis_the_table_and_the_details() {
     assert!(!found.fault && found.causes[0].id == "restart-needed");
     assert!(running().diagnose(VM, "mail").causes.is_empty());
 
-    let folder = tempfile::tempdir().unwrap();
-    cluster.write(folder.path());
-    let mut app = app_on(dump::read(folder.path()).unwrap(), theme("dark"));
     for (keys, words) in [
         (":vms<enter>", "Running, restart required"),
-        ("<enter>", "RestartRequired"),
+        (":vms<enter><enter>", "RestartRequired"),
     ] {
-        press(&mut app, keys);
-        let screen = drawn(&mut app, 200, 60);
+        let screen = screen_after(&cluster, keys);
         assert!(screen.contains(words), "{screen}");
     }
 }
