@@ -1,13 +1,16 @@
 //! Plans a change again from the server, for the console and for the subcommands.
 
-use futures::future::BoxFuture;
+use std::{collections::BTreeSet, time::Duration};
+
+use futures::{StreamExt, future::BoxFuture, stream};
 
 use crate::{
     check::assess_push,
     context::{Ctx, backends::kube_settings},
-    domain::Kind,
+    domain::{Key, Kind, LogBook, LogKey, LogSize},
     fix::Fixer,
     gate::{NotPlanned, OperationPlan, PlanInputs, Planner, PlannerError, Rules, Work},
+    insight::diagnosis::guest_logs,
     inventory::{Basis, Inventory},
     snapshot::Snapshot,
     sources::kube::{FreshReadError, KubeReader, KubeSettings},
@@ -29,7 +32,7 @@ pub(crate) async fn refresh(
     ctx: &Ctx,
     reader: Option<KubeReader>,
     inventory: &mut Inventory,
-    basis: Basis,
+    mut basis: Basis,
 ) -> Result<Option<KubeReader>, FreshReadError> {
     if basis.is_empty() {
         return Ok(reader);
@@ -43,8 +46,35 @@ pub(crate) async fn refresh(
         ..kube_settings(ctx)
     };
     let reader = reader.reconnected(&settings, &ctx.logins).await?;
+    let guests = std::mem::take(&mut basis.guests);
     *inventory = reader.refreshed(inventory, basis).await?;
+    let logs = read_guest_logs(&reader, inventory, &guests).await;
+    inventory.set_hangs(guest_logs::hangs(inventory, &logs, ctx.now()));
     Ok(Some(reader))
+}
+
+/// Reads the logs that show whether these guests hang. Those of a node that is down never come, and
+/// must not hold up a change.
+async fn read_guest_logs(
+    reader: &KubeReader,
+    inventory: &Inventory,
+    vmis: &BTreeSet<Key>,
+) -> LogBook {
+    const PATIENCE: Duration = Duration::from_secs(3);
+    const CONCURRENT: usize = 8;
+    let vmis = vmis.iter().filter_map(|key| inventory.vmis.get(key));
+    let keys: Vec<LogKey> = vmis
+        .flat_map(|vmi| guest_logs::keys(inventory, vmi))
+        .collect();
+    let reads = stream::iter(keys)
+        .map(|key| async move { (reader.log_end(&key, LogSize::Tail).await, key) })
+        .buffer_unordered(CONCURRENT)
+        .take_until(tokio::time::sleep(PATIENCE));
+    let mut logs = LogBook::new();
+    for (log, key) in reads.collect::<Vec<_>>().await {
+        logs.put_log(key, log);
+    }
+    logs
 }
 
 /// Returns the second plan of a change.

@@ -14,7 +14,7 @@ use super::{
 use crate::{
     domain::{CompactSort, Freshness, Kind, Profile, Time},
     gate::{
-        DataAtRisk, DryRun, ImpactLevel, ImpactLine, OperationPlan, Refusal, Rules, Tier,
+        Change, DataAtRisk, DryRun, ImpactLevel, ImpactLine, OperationPlan, Refusal, Rules, Tier,
         git::{ClusterState, TypedPush},
         model::data_effect::{DataEffect, Exposure},
         operation::Operation,
@@ -169,11 +169,16 @@ impl Assessment {
 
     /// Decides what the command needs.
     pub(crate) fn needs(&self, classification: &Classification) -> Needs {
+        self.change(classification).needs().clone()
+    }
+
+    /// Describes the command as a change in no context, which is only looked at.
+    pub(crate) fn change(&self, classification: &Classification) -> Change<TypedCommand> {
         let command = TypedCommand {
             classification: classification.clone(),
             assessment: self.clone(),
         };
-        command.into_change("", None, DryRun::None).needs().clone()
+        command.into_change("", None, DryRun::None)
     }
 
     /// Whether its effect is so uncertain that no approval covers it, or that none is offered for it.
@@ -184,8 +189,13 @@ impl Assessment {
         reach.approval == Approval::Ignored || (is_asked && reach.approval == Approval::NotOffered)
     }
 
+    /// Whether it powers off a guest, or leaves one down that should boot again.
+    pub(crate) fn harms_guest(&self) -> bool {
+        self.effect().harms_guest || self.parts().iter().any(|part| part.harms_guest)
+    }
+
     /// The plans that the commands of a line have by themselves.
-    pub(super) fn parts(&self) -> &[OperationPlan] {
+    pub(in crate::gate) fn parts(&self) -> &[OperationPlan] {
         match self {
             Self::Planned(_) => &[],
             Self::Unplanned(reach) => &reach.parts,

@@ -64,6 +64,7 @@ impl TypedCommand {
             is_approved: !is_asked(classification)
                 && !has_failed
                 && !stays_down
+                && !self.assessment.harms_guest()
                 && effect.differences.is_empty(),
             is_uncertain: self.assessment.is_uncertain(is_asked(classification)),
             is_typed: true,

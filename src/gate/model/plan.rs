@@ -70,6 +70,10 @@ pub struct OperationPlan {
     predictions: Vec<Predicted>,
     /// The pods that it stops.
     pub(in crate::gate) stopped: BTreeSet<Key>,
+    /// Whether it powers off a guest, or leaves one down that should boot again.
+    pub(in crate::gate) harms_guest: bool,
+    /// The VMIs that it powers off only because they are paused.
+    pub(crate) paused: Vec<ObjectRef>,
     /// Where it may stop other pods.
     pub(in crate::gate) scopes: BTreeSet<WriteScope>,
     /// What operators destroy because of it, each with the object that they act on.
@@ -121,6 +125,8 @@ pub(in crate::gate) struct Premises {
     pub supplement: Supplement,
     /// The objects without which a new pod cannot start.
     pub required: BTreeSet<ObjectRef>,
+    /// The VMIs whose guests it ends. Only their logs show whether they can shut down.
+    pub guests: BTreeSet<Key>,
     /// The kinds that it says were not read.
     pub unread: BTreeSet<Kind>,
     pub guided: Option<GuidedRequest>,
@@ -189,6 +195,8 @@ impl OperationPlan {
             joint_undo: None,
             predictions: Vec::new(),
             stopped: BTreeSet::new(),
+            harms_guest: false,
+            paused: Vec::new(),
             scopes: BTreeSet::new(),
             destructions: Vec::new(),
             premises: Premises::default(),

@@ -30,10 +30,10 @@ pub(in crate::gate) fn deletion(
     })
 }
 
-/// Plans the clients and the disks that are affected when a guest is powered off.
+/// Plans what a guest and its clients lose by a forced stop.
 pub(in crate::gate) fn power_off(inputs: &Inputs<'_>, vmi: &Vmi) -> OperationPlan {
     plan(inputs, &backups(inputs), |plan, cx| {
-        impact::of_power_off(plan, cx, vmi)
+        impact::of_forced_stop(plan, cx, vmi)
     })
 }
 

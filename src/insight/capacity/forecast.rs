@@ -215,7 +215,7 @@ impl<'s, 'a> Scenario<'s, 'a> {
         };
         // the failure of its node counts as a failure of the VM, so there must be room for a rerun
         let may_rerun =
-            !self.node.is_empty() && fate == Fate::ShutsDown(AfterShutdown::BootsIfFailed);
+            !self.node.is_empty() && matches!(fate, Fate::Ends(_, AfterShutdown::BootsIfFailed));
         if may_rerun || !fate.stays_off() {
             self.incoming.push(successor(snapshot, pod, Some(&fate)));
         }

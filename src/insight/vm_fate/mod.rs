@@ -1,14 +1,18 @@
-//! The fate of a KubeVirt VM whose pod or VMI is taken away, and the requests that a VM accepts.
+//! The fate of a KubeVirt VM that is stopped or whose pod or VMI is taken away, and the requests that
+//! a VM accepts.
 //!
-//! The eviction strategy decides whether the guest is shut down, and the run strategy whether it boots
-//! again. Dialogs, forecasts, menus and outcomes all ask here.
+//! The eviction strategy decides whether the guest migrates, its own state whether it shuts down or is
+//! powered off, and the run strategy whether it boots again. Dialogs, forecasts, menus and outcomes all
+//! ask [`fate`].
 
+mod ending;
 mod migrations;
 mod requests;
 mod strategy;
 
 use std::fmt;
 
+pub(crate) use ending::{Ending, PowerOff};
 pub(crate) use migrations::failed_migrations;
 pub(crate) use requests::{
     VmRequest, VmState, has_pending_start, stops_by_halting, strategy_after,
@@ -20,13 +24,17 @@ use crate::{
     inventory::Inventory,
 };
 
-/// What is done to a guest from outside its VM.
+/// What is done to a guest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Disruption {
     /// Its pod is evicted, alone or by a drain.
     Eviction,
     PodDeletion,
     VmiDeletion,
+    VmDeletion,
+    Stop,
+    ForcedStop,
+    Restart,
 }
 
 /// What becomes of a guest.
@@ -37,7 +45,7 @@ pub(crate) enum Fate {
     Blocks(String),
     /// KubeVirt only marks the VMI, and leaves the rest to another controller.
     WaitsForController,
-    ShutsDown(AfterShutdown),
+    Ends(Ending, AfterShutdown),
     /// An input is missing.
     Unknown {
         missing: &'static str,
@@ -63,11 +71,17 @@ impl Fate {
             Self::Migrates => "migrates",
             Self::Blocks(_) => "blocks",
             Self::WaitsForController => "waits",
-            Self::ShutsDown(AfterShutdown::Boots(_)) => "restarts",
-            Self::ShutsDown(AfterShutdown::StaysOff(_) | AfterShutdown::BootsIfFailed) => {
-                "stays-off"
-            }
-            Self::ShutsDown(AfterShutdown::Unknown(_)) | Self::Unknown { .. } => "unknown",
+            Self::Ends(_, AfterShutdown::Boots(_)) => "restarts",
+            Self::Ends(_, AfterShutdown::StaysOff(_) | AfterShutdown::BootsIfFailed) => "stays-off",
+            Self::Ends(_, AfterShutdown::Unknown(_)) | Self::Unknown { .. } => "unknown",
+        }
+    }
+
+    /// How the guest ends, unless it keeps running or that is not known.
+    pub(crate) const fn ending(&self) -> Option<Ending> {
+        match self {
+            Self::Ends(ending, _) => Some(*ending),
+            _ => None,
         }
     }
 
@@ -75,7 +89,7 @@ impl Fate {
     pub(crate) const fn stays_off(&self) -> bool {
         matches!(
             self,
-            Self::ShutsDown(AfterShutdown::StaysOff(_) | AfterShutdown::BootsIfFailed)
+            Self::Ends(_, AfterShutdown::StaysOff(_) | AfterShutdown::BootsIfFailed)
         )
     }
 }
@@ -91,7 +105,7 @@ impl fmt::Display for Fate {
             Self::WaitsForController => {
                 f.write_str("waits for another controller to move it (eviction strategy External)")
             }
-            Self::ShutsDown(after) => write!(f, "is shut down and {after}"),
+            Self::Ends(ending, after) => write!(f, "is {} and {after}", ending.participle()),
             Self::Unknown {
                 missing,
                 blocker: None,
@@ -120,9 +134,18 @@ impl fmt::Display for AfterShutdown {
     }
 }
 
-/// The fate of the guest in a VMI.
+/// The fate of the guest in a VMI: it migrates, shuts down or is powered off.
 pub(crate) fn fate(inventory: &Inventory, vmi: &Vmi, disruption: Disruption) -> Fate {
-    let shutdown = || Fate::ShutsDown(after_shutdown(inventory, vmi, disruption));
+    let shutdown = || {
+        let ending = Ending::of(inventory, vmi, disruption);
+        let after = match (ending, after_shutdown(inventory, vmi, disruption)) {
+            (Ending::PowerOff(reason), AfterShutdown::BootsIfFailed) if reason.fails_vmi() => {
+                AfterShutdown::Boots("run strategy RerunOnFailure")
+            }
+            (_, after) => after,
+        };
+        Fate::Ends(ending, after)
+    };
     if disruption != Disruption::Eviction {
         return shutdown();
     }
@@ -173,11 +196,15 @@ pub(crate) fn after_shutdown(
 /// Whether a VM gets a new VMI after a disruption has ended the present one.
 pub(crate) fn by_run_strategy(vm: &Vm, disruption: Disruption) -> AfterShutdown {
     use AfterShutdown::{Boots, BootsIfFailed, StaysOff, Unknown};
-    if vm.meta.deleting.is_some() {
+    if vm.meta.deleting.is_some() || disruption == Disruption::VmDeletion {
         return StaysOff("the VM is being deleted");
     }
     let deletes_vmi = disruption == Disruption::VmiDeletion;
     match RunStrategy::of(vm) {
+        _ if disruption == Disruption::Restart => Boots("it is restarted"),
+        _ if matches!(disruption, Disruption::Stop | Disruption::ForcedStop) => {
+            StaysOff("it is stopped")
+        }
         Some(RunStrategy::Always) => Boots("run strategy Always"),
         Some(RunStrategy::Halted) => StaysOff("run strategy Halted"),
         // only the ended VMI records that it has run

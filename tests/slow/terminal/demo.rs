@@ -9,7 +9,7 @@ use crate::common::{
     system::search_path,
 };
 
-/// A word from the title of each incident, and its cause.
+/// A word from the title of each incident that has a fix in Git, and its cause.
 const INCIDENTS: [(&str, &str); 6] = [
     ("truenas-iscsi", "provisioner-api-version"),
     ("prometheus-data", "disk-full"),
@@ -35,8 +35,14 @@ fn each_incident_of_the_demo_is_diagnosed_fixed_and_resolved() {
     let mut screen = Screen::open(&["--demo"], state.path());
     screen.wait("blocks ");
     screen.send(":incidents\r");
-    screen.wait("incidents · 6 critical");
+    screen.wait("incidents · 7 critical");
+    screen.wait("3/4 VMs");
     screen.break_glass("a tour");
+    screen.row("vms", "build-runner");
+    screen.choose("restart the VM");
+    screen.wait("its kernel has panicked");
+    screen.proceed();
+    screen.wait_tray("was restarted");
     for (word, cause) in INCIDENTS {
         screen.row("incidents", word);
         screen.wait(cause);

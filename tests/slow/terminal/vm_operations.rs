@@ -1,4 +1,5 @@
-//! Cancelling a migration, forcing a stop, and taking and restoring a snapshot of a VM.
+//! Cancelling a migration, forcing a stop, restarting a guest that cannot shut down, and taking and
+//! restoring a snapshot of a VM.
 
 use serde_json::{Value, json};
 
@@ -11,6 +12,8 @@ use crate::{
 };
 
 const PVCS: &str = "/api/v1/namespaces/vms/persistentvolumeclaims";
+const UNPAUSE_FIRST: &str = "\u{14}";
+const KUBEVIRTS: &str = "/apis/kubevirt.io/v1/namespaces/vms/kubevirts";
 const BACK_UP_NOW: &str = "\u{e}";
 
 /// Chooses an entry of the menu, and then its way unless the list is skipped.
@@ -112,7 +115,10 @@ fn force_a_hanging_stop(session: &mut Session) {
     let (dialog, outcome) = confirm(session);
     assert_has(
         &dialog,
-        &["--grace-period=0", "powered off without a shutdown"],
+        &[
+            "--grace-period=0",
+            "does not shut down, because the stop is forced",
+        ],
     );
     assert_has(&outcome, &["done: vm/vms/ferry is Stopped"]);
     assert_eq!(session.get(&format!("{INSTANCES}/ferry")), None);
@@ -228,10 +234,9 @@ fn a_migration_is_cancelled_a_stop_is_forced_and_a_snapshot_is_restored() {
     assert_eq!(session.verify_journal().0, 0);
 }
 
-#[test]
-fn under_self_heal_a_restore_keeps_the_names_of_the_disks_or_is_refused() {
-    const KUBEVIRTS: &str = "/apis/kubevirt.io/v1/namespaces/vms/kubevirts";
-    let mut session = Session::with_working_nas();
+/// Creates the stopped VM `ledger`, which an Application with self-heal manages, and its snapshot
+/// `before`. Returns its PVCs, each with its PV.
+fn managed_vm(session: &mut Session, kubevirt: &str) -> [(&'static str, String); 3] {
     session.create(
         PVCS,
         json!({"metadata": {"name": "archive"}, "spec": storage()}),
@@ -252,24 +257,45 @@ fn under_self_heal_a_restore_keeps_the_names_of_the_disks_or_is_refused() {
     ]
     .map(|pvc| (pvc, session.volume_of(pvc, "")));
     session.create(SNAPSHOTS, snapshot("before", "ledger"));
-    let spec = session.get(&path).unwrap()["spec"].take();
     session.create(KUBEVIRTS, json!({"metadata": {"name": "kubevirt"}}));
-    let install = |session: &Session, version: &str| {
-        session.patch(
-            &format!("{KUBEVIRTS}/kubevirt/status"),
-            &json!({"status": {"operatorVersion": version}}),
-        );
-    };
-    install(&session, "v1.5.2");
+    let status = json!({"status": {"operatorVersion": kubevirt}});
+    session.patch(&format!("{KUBEVIRTS}/kubevirt/status"), &status);
     session.screen.resize(60, 200);
     session.screen.break_glass("a test");
+    session.screen.row("pvc", "ledger-root");
+    session.screen.wait("proven: ");
     session.screen.row("vms", "ledger");
-    session.screen.choose("restore the VM");
-    session.screen.wait("KubeVirt before 1.6 renames the disks");
+    disks
+}
 
-    install(&session, "v1.6.1");
-    session.screen.wait("▶ before");
-    session.screen.send("\r");
+#[test]
+fn a_restore_that_renames_the_disks_switches_auto_sync_off() {
+    let mut session = Session::with_working_nas();
+    managed_vm(&mut session, "v1.5.2");
+    choose(&mut session.screen, "restore the VM", "before");
+    let (dialog, outcome) = confirm(&mut session);
+    let pause = "so it first switches off auto-sync of Argo CD app linux-servers";
+    assert_has(&dialog, &["KubeVirt before 1.6 renames the disks", pause]);
+    assert_has(
+        &outcome,
+        &[
+            "done: ",
+            "Disk root is PVC restore-",
+            "linux-servers is off",
+        ],
+    );
+    let app = "/apis/argoproj.io/v1alpha1/namespaces/openshift-gitops/applications/linux-servers";
+    let automated = &session.get(app).unwrap()["spec"]["syncPolicy"]["automated"];
+    assert_eq!(automated["enabled"], false);
+}
+
+#[test]
+fn under_self_heal_a_restore_keeps_the_names_of_the_disks() {
+    let mut session = Session::with_working_nas();
+    let disks = managed_vm(&mut session, "v1.6.1");
+    let path = format!("{VMS}/ledger");
+    let spec = session.get(&path).unwrap()["spec"].take();
+    choose(&mut session.screen, "restore the VM", "before");
     let (dialog, outcome) = confirm(&mut session);
     assert_has(
         &dialog,
@@ -287,9 +313,64 @@ fn under_self_heal_a_restore_keeps_the_names_of_the_disks_or_is_refused() {
             "The VM uses the restored disks",
         ],
     );
+    assert!(!dialog.contains("auto-sync"), "{dialog}");
     assert_eq!(session.get(&path).unwrap()["spec"], spec);
     for (pvc, old) in disks {
         session.volume_of(pvc, &old);
         session.until_released(&old);
     }
+}
+
+#[test]
+fn a_restart_offers_to_unpause_first_and_powers_off_a_guest_that_has_panicked() {
+    let mut session = Session::open("");
+    let mut ferry = vm("ferry", "Always");
+    ferry["spec"]["template"]["spec"]["terminationGracePeriodSeconds"] = json!(1);
+    session.create(VMS, ferry);
+    until_status(&session, "ferry", "Running");
+    let pause = format!("{SUBRESOURCES}/virtualmachineinstances/ferry/pause");
+    session.call("PUT", &pause, &json!({}));
+    session.screen.resize(50, 160);
+    session.screen.break_glass("a test");
+    session.screen.row("vms", "ferry");
+    session.screen.wait("Paused");
+    session.screen.choose("restart the VM");
+    session.screen.wait("ctrl-t to unpause it first");
+    session.screen.send(UNPAUSE_FIRST);
+    session.screen.wait("continues where it was paused");
+    let (_, outcome) = confirm(&mut session);
+    assert_has(&outcome, &["done: ", "is Running"]);
+    session.screen.wait("shuts down and boots again");
+    let (_, outcome) = confirm(&mut session);
+    assert_has(&outcome, &["was restarted", "Its guest shut down"]);
+
+    session.control("kubevirt/vms/ferry/guest-panics");
+    session.screen.wait("Panicked");
+    session.screen.choose("restart the VM");
+    session.screen.wait("DESTRUCTIVE OPERATION");
+    let (dialog, outcome) = confirm(&mut session);
+    assert_has(&dialog, &["is powered off", "its kernel has panicked"]);
+    assert_has(
+        &outcome,
+        &["was restarted", "powered off without a shutdown"],
+    );
+}
+
+#[test]
+fn a_killed_qemu_and_a_guest_that_keeps_powering_off_become_incidents() {
+    let mut session = Session::open("");
+    session.create(VMS, vm("ledger", "Manual"));
+    let start = format!("{SUBRESOURCES}/virtualmachines/ledger/start");
+    session.call("PUT", &start, &json!({}));
+    session.create(VMS, vm("batch", "Always"));
+    until_status(&session, "ledger", "Running");
+    session.control("kubevirt/vms/ledger/qemu-killed");
+    session.control("kubevirt/vms/batch/guest-powers-off");
+    until_status(&session, "ledger", "Stopped");
+    session.screen.resize(50, 160);
+    session.screen.row("vms", "ledger");
+    session.screen.wait("Crashed");
+    session.screen.send(":incidents\r");
+    session.screen.wait("VM ledger has crashed");
+    session.screen.wait("VM batch keeps powering itself off");
 }

@@ -9,7 +9,7 @@ use crate::{
     cli::output::reads,
     context::Ctx,
     gate::{
-        Exposure, ImpactLevel, ImpactLine, KeepOffer, Refusal,
+        Exposure, ImpactLevel, ImpactLine, KeepOffer, Refusal, Tier,
         command::{Assessment, BrokenRule, Classification, Verdict, plan_command},
         outside_the_gate,
     },
@@ -33,9 +33,9 @@ pub(super) struct Impact {
     volumes: Vec<Volume>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     not_read: Vec<serde_json::Value>,
-    /// Why the command needs a confirmation, whatever the approved list says.
+    /// Why the command needs a confirmation, whatever the approved list says, and at which tier.
     #[serde(skip)]
-    pub why_asked: Option<String>,
+    pub asked: Option<(String, Tier)>,
     #[serde(skip)]
     keep_offer: Option<KeepOffer>,
 }
@@ -151,7 +151,8 @@ impl Impact {
         };
         lines.extend(note);
         let data = assessment.data();
-        let needs = assessment.needs(classification);
+        let change = assessment.change(classification);
+        let needs = change.needs();
         let volumes = data.all_pvcs().map(|deleted| Volume {
             pvc: deleted.pvc.to_string(),
             backup: deleted.backup.status,
@@ -164,7 +165,9 @@ impl Impact {
             override_required: needs.is_override,
             volumes: volumes.collect(),
             not_read: Vec::new(),
-            why_asked: needs.confirmation.then(|| super::why_asked(assessment)),
+            asked: needs
+                .confirmation
+                .then(|| (super::why_asked(assessment), change.summary().tier)),
             keep_offer: data.keep_offer(),
         }
     }

@@ -230,6 +230,9 @@ fn why_asked(assessment: &Assessment) -> String {
                 confirm::keep_first(&offer)
             ),
             _ if assessment.data().reaches_data() => REACHES_DATA.into(),
+            _ if assessment.harms_guest() => {
+                "it powers off a guest or leaves it down, which no approval covers".into()
+            }
             _ => assessment.unread_pvcs().map_or_else(
                 || REACHES_DATA.into(),
                 |line| format!("it is not known {}", line.text),
@@ -285,8 +288,9 @@ async fn explain(args: &RunArgs, ctx: &Ctx, classification: &Classification) -> 
     if is_asked(&classification) {
         classification.why = reason_to_ask(&classification).into();
         classification.verdict = classification.verdict.max(Verdict::Ask);
-    } else if let Some(reason) = impact.as_ref().and_then(|impact| impact.why_asked.clone()) {
+    } else if let Some((reason, tier)) = impact.as_ref().and_then(|impact| impact.asked.clone()) {
         classification.verdict = Verdict::Ask;
+        classification.tier = classification.tier.max(tier);
         classification.why = reason;
     }
     let classification = &classification;

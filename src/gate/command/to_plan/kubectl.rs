@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 
 use super::kubectl_args::{DELETE_EMPTYDIR_DATA, FORCE, IGNORE_DAEMONSETS, KubectlCommand};
 use crate::{
-    domain::{ObjectRef, Profile, Time, counted},
+    domain::{Object, ObjectRef, Profile, Time, Vmi, counted},
     gate::{
         ImpactLevel, OperationPlan, Refusal,
-        operation::{NodeOperation, Operation, VmOperation},
+        operation::{NodeOperation, Operation},
         planner::plan_typed,
     },
     inventory::Inventory,
@@ -27,7 +27,7 @@ pub(super) fn plan_of(
     };
     let mut facts = Vec::new();
     if typed.has(FORCE) {
-        facts.push((ImpactLevel::Loss, force_warning(operation).to_owned()));
+        facts.extend(force_warning(operation).map(|text| (ImpactLevel::Loss, text.to_owned())));
     }
     if operation == Operation::Node(NodeOperation::Drain)
         && let Some(reason) = missing_drain_flags(&typed, inventory, first)
@@ -51,6 +51,10 @@ pub(super) fn plan_of(
         );
         facts.push((ImpactLevel::Plain, text));
     }
+    let forced = typed
+        .cuts_grace_period(operation)
+        .then(|| without_grace_periods(inventory));
+    let inventory = forced.as_ref().unwrap_or(inventory);
     let planned = plan_remaining(inventory, profile, operation, objects, now);
     Some(planned.map(|mut plan| {
         for (level, text) in facts {
@@ -91,16 +95,25 @@ pub(in crate::gate::command) fn plan_remaining(
     }
 }
 
-/// The additional risk of `--force`.
-const fn force_warning(operation: Operation) -> &'static str {
+/// Returns a copy in which no guest has a grace period, as virt-api changes a VMI for a forced stop.
+fn without_grace_periods(inventory: &Inventory) -> Inventory {
+    let mut forced = inventory.clone();
+    for vmi in inventory.vmis.iter() {
+        let mut vmi = Vmi::clone(vmi);
+        vmi.spec.has_no_grace_period = true;
+        forced.put(Object::Vmi(vmi.into()));
+    }
+    forced
+}
+
+/// The additional risk of `--force`. The plan for a VM has that in its own lines.
+const fn force_warning(operation: Operation) -> Option<&'static str> {
     match operation {
         Operation::Node(NodeOperation::Drain) => {
-            "--force: pods without a controller are deleted too, and will not be recreated"
+            Some("--force: pods without a controller are deleted too, and will not be recreated")
         }
-        Operation::Vm(VmOperation::Stop) | Operation::Vm(VmOperation::Restart) => {
-            "--force: the guest is powered off as in a power failure: data not yet written to disk is lost"
-        }
-        _ => "--force: termination is not awaited, so its processes may keep running",
+        Operation::Vm(_) => None,
+        _ => Some("--force: termination is not awaited, so its processes may keep running"),
     }
 }
 

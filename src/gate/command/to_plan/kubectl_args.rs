@@ -32,8 +32,7 @@ pub(super) const IGNORE_DAEMONSETS: &str = "--ignore-daemonsets";
 pub(super) const DELETE_EMPTYDIR_DATA: &str = "--delete-emptydir-data";
 
 /// Flags with a value that do not change which objects a command affects.
-const NEUTRAL: [&str; 5] = [
-    "--grace-period",
+const NEUTRAL: [&str; 4] = [
     "--timeout",
     "--output",
     "--current-replicas",
@@ -48,6 +47,8 @@ pub(in crate::gate::command) struct KubectlCommand {
     namespace: Option<String>,
     replicas: Option<i32>,
     selector: Option<Selector>,
+    /// Seconds; a negative number stands for the object's own.
+    grace_period: Option<i64>,
     /// Whether dependents are orphaned.
     orphans: bool,
     /// Switches that are on.
@@ -80,6 +81,11 @@ impl KubectlCommand {
                     let count = value.or_else(|| rest.next().cloned())?;
                     typed.replicas = Some(count.parse().ok()?);
                 }
+                "--grace-period" => {
+                    let seconds = value.or_else(|| rest.next().cloned())?;
+                    typed.grace_period = Some(seconds.parse().ok()?);
+                }
+                "--now" => typed.grace_period = Some(1),
                 "--selector" => {
                     typed.selector =
                         Some(Selector::parse(&value.or_else(|| rest.next().cloned())?)?);
@@ -101,6 +107,18 @@ impl KubectlCommand {
 
     pub(in crate::gate::command) fn has(&self, switch: &str) -> bool {
         self.switches.iter().any(|flag| flag == switch)
+    }
+
+    /// Whether it leaves the guests that it ends no time to shut down. The flags mean nothing for the
+    /// deletion of a VM or a VMI, and a drain has another use for `--force`.
+    pub(super) fn cuts_grace_period(&self, operation: Operation) -> bool {
+        let seconds = self.grace_period.filter(|seconds| *seconds >= 0);
+        let is_cut = |by_default| seconds.map_or(by_default, |seconds| seconds <= 1);
+        match operation {
+            Operation::Pod(_) | Operation::Vm(_) => is_cut(self.has(FORCE)),
+            Operation::Node(_) => is_cut(false),
+            _ => false,
+        }
     }
 
     /// Whether the command selects its objects with `--all` or a selector.
@@ -148,6 +166,14 @@ impl KubectlCommand {
                     operation,
                     vec![self.scope().object(Kind::Vm.as_str(), name, inventory)],
                 ))
+            }
+            ("virtctl", [verb @ ("pause" | "unpause"), kind, name]) => {
+                let operation = match *verb {
+                    "pause" => VmOperation::Pause,
+                    _ => VmOperation::Unpause,
+                };
+                let objects = self.scope().objects(&[kind, name], inventory)?;
+                Some((Operation::Vm(operation), objects))
             }
             _ => None,
         }

@@ -157,6 +157,12 @@ impl KubeOperation for ObjectOperation {
         Box::pin(async move {
             let call = self.request(object).await.map_err(not_sent)?;
             let guest = match self {
+                // its VMI stays
+                Self::Delete { alone: true }
+                    if object.target().object.kind == Kind::Vm.as_str() =>
+                {
+                    None
+                }
                 Self::Delete { .. } => VmGuest::of(object.client(), object.target()).await,
                 Self::RemoveFinalizers(_) => None,
             };

@@ -85,9 +85,7 @@ fn step(inputs: &Inputs<'_>, object: &ObjectRef) -> Result<Step, String> {
 }
 
 fn impact(inputs: &Inputs<'_>, vm: &Vm) -> Vec<ImpactLine> {
-    let text = "the VM is powered off without a shutdown: what it has not written to disk is lost, and its file systems may need repair";
-    let mut lines = vec![ImpactLine::new(ImpactLevel::Loss, text)];
-
+    let mut lines = vec![ImpactLine::new(ImpactLevel::Loss, "the VM is powered off")];
     let Some(after) = strategy_after(vm, VmRequest::Stop) else {
         let text = "it stays off until it is started";
         lines.push(ImpactLine::new(ImpactLevel::Plain, text));

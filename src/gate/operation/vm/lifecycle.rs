@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::halt;
 use crate::{
-    domain::{Kind, Object},
+    domain::{Kind, Object, Vmi},
     gate::{
         DryRun, KubeWriter, OperationPlan, Refusal, Target, Tier,
         exec::{
@@ -17,12 +17,13 @@ use crate::{
                 readiness::vm_status,
                 request::{self, JSON, KUBEVIRT_SUBRESOURCES, KubeCall},
                 revert::Setting,
+                vm::GuestEnd,
             },
             response::Response,
-            wait::{Progress, WaitEnd},
+            wait::{Progress, RELAPSE_TIME, WaitEnd},
         },
         model::{
-            outcome::{WaitResult, not_sent, with_state},
+            outcome::{WaitResult, not_sent, with_sentence, with_state},
             stakes::{GUEST_STATE, REBOOTS, Stakes},
         },
         operation::{
@@ -204,6 +205,35 @@ impl VmOperation {
         followed.after_self_heal(done.map_err(not_completed)?).await
     }
 
+    /// Like [`Self::wait`], and also says what became of the guest in the `previous` VMI.
+    async fn follow_from(
+        self,
+        vm: ObjectSession<'_>,
+        response: &Value,
+        previous: &Vmi,
+    ) -> Result<String, WaitResult> {
+        let mut result = match self {
+            // it may run so briefly that no read sees it
+            Self::Unpause if previous.has_io_error() => Ok(String::new()),
+            _ => self.wait(vm, response, &previous.meta.uid).await,
+        };
+        if previous.has_io_error() && self != Self::Stop && result.is_ok() {
+            result = watch_for_pause(vm).await;
+        }
+        let end = match self {
+            Self::Stop | Self::Restart => vm.client().end_of(previous).await,
+            _ => GuestEnd::Unknown,
+        };
+        if end == GuestEnd::Unknown {
+            return result;
+        }
+        let sentence = format!("Its guest {}", end.describe());
+        match result {
+            Ok(done) => Ok(with_sentence(&done, &sentence)),
+            Err(other) => Err(other.followed_by(&sentence)),
+        }
+    }
+
     async fn boot_progress(self, client: &KubeWriter, vm: &LiveObject, previous: &str) -> Progress {
         let progress = client.boot_progress(&vm.json, previous, vm.describe());
         match progress.await {
@@ -271,15 +301,17 @@ impl KubeOperation for VmOperation {
         Box::pin(async move {
             let (withdrawal, call) = self.request(vm).await.map_err(not_sent)?;
             let previous = match self {
-                Self::Start | Self::Restart => vm.client().read_vmi(&vm.target().object.key).await,
-                Self::Stop | Self::Pause | Self::Unpause | Self::Migrate => None,
+                Self::Pause | Self::Migrate => None,
+                _ => vm.client().read_vmi(&vm.target().object.key).await,
             };
             let response = match &withdrawal {
                 Some(withdrawal) => send_after_withdrawal(vm, withdrawal, &call).await?,
                 None => vm.send(&call).await?,
             };
-            let previous = previous.as_ref().map_or("", |vmi| &vmi.meta.uid);
-            self.wait(vm, &response, previous).await
+            match &previous {
+                Some(previous) => self.follow_from(vm, &response, previous).await,
+                None => self.wait(vm, &response, "").await,
+            }
         })
     }
 }
@@ -331,6 +363,26 @@ async fn send_after_withdrawal(
         WaitResult::Failed(_) => result.followed_by("Its pending start was already withdrawn"),
         _ => result,
     })
+}
+
+/// Watches a guest that a disk error had paused. It is a failure if that happens again.
+async fn watch_for_pause(vm: ObjectSession<'_>) -> Result<String, WaitResult> {
+    let followed = vm.follow();
+    let watch = followed.wait(RELAPSE_TIME);
+    let watched = watch.run_out(|| followed.describe()).await;
+    watched.map_err(not_completed)?;
+    let state = followed.describe().await;
+    match vm.client().read_vmi(&vm.target().object.key).await {
+        Some(vmi) if vmi.is_paused() => Err(WaitResult::Failed(with_state(
+            "a disk error has paused the guest again, so its storage still fails",
+            &state,
+        ))),
+        Some(vmi) if vmi.phase == "Running" => Ok(state),
+        _ => Err(WaitResult::Unknown(with_state(
+            "its guest was not seen to run",
+            &state,
+        ))),
+    }
 }
 
 /// Follows the migration in a response. The result says where the guest is now.

@@ -21,6 +21,7 @@ use crate::{
         model::{plan::Certainty, prediction::Prediction, stakes::Loss},
         operation::{Operation, StorageOperation},
     },
+    insight::vm_fate::{Disruption, Ending, VmState},
     inventory::Inventory,
 };
 
@@ -343,10 +344,22 @@ fn of_workload(plan: &mut OperationPlan, cx: &ImpactContext<'_>, workload: &Work
 }
 
 fn of_vm(plan: &mut OperationPlan, cx: &ImpactContext<'_>, vm: &Vm) {
-    let fact = ImpactLine::new(ImpactLevel::Loss, "the VM is shut down and deleted");
+    let first = plan.impact.len();
+    let vmi = cx.inventory.vmis.get(&vm.meta.key);
+    let has_guest = VmState::of_vm(vm, Some(cx.inventory)).has_guest();
+    let ending = has_guest.then(|| {
+        vmi.map_or(Ending::Shutdown, |vmi| {
+            vm::of_ending(plan, cx, vmi, Disruption::VmDeletion)
+        })
+    });
+    let steps = ending.map_or_else(
+        || "deleted".to_owned(),
+        |ending| format!("{} and deleted", ending.participle()),
+    );
+    let fact = ImpactLine::new(ImpactLevel::Loss, format!("the VM is {steps}"));
     plan.impact
-        .push(fact.with_plural("are shut down and deleted"));
-    let disks = vm.spec.disks.iter().filter_map(|disk| disk.source.claim());
+        .insert(first, fact.with_plural(format!("are {steps}")));
+    let disks = vm.spec.claims();
     let pvcs = disks.filter_map(|name| cx.inventory.claims.find(vm.meta.namespace(), name));
     let staying: Vec<String> = pvcs
         .filter(|pvc| !cx.deletion.includes(&Kind::Claim.at(&pvc.meta.key)))
@@ -361,10 +374,5 @@ fn of_vm(plan: &mut OperationPlan, cx: &ImpactContext<'_>, vm: &Vm) {
                 "its disks in the PVCs {} stay",
             ),
         );
-    }
-    if let Some(vmi) = cx.inventory.vmis.get(&vm.meta.key)
-        && !vmi.has_ended()
-    {
-        vm::of_outage(plan, cx, vmi);
     }
 }

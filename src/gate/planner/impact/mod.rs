@@ -36,6 +36,7 @@ use crate::{
         ImpactLevel, ImpactLine, OperationPlan,
         operation::{ObjectOperation, Operation, spec::Drift},
     },
+    insight::vm_fate::Disruption,
 };
 use context::ImpactContext;
 
@@ -64,11 +65,9 @@ pub(super) fn of_caused_deletion(
     cascade::of_deleted(plan, cx, objects);
 }
 
-/// Adds the clients and the disks that are affected when a guest is powered off.
-pub(super) fn of_power_off(plan: &mut OperationPlan, cx: &ImpactContext<'_>, vmi: &Vmi) {
-    vm::of_outage(plan, cx, vmi);
-    vm::of_disks(plan, &vmi.spec);
-    stopping::of_guest(plan, cx, vmi);
+/// Adds what a guest and its clients lose by a forced stop.
+pub(super) fn of_forced_stop(plan: &mut OperationPlan, cx: &ImpactContext<'_>, vmi: &Vmi) {
+    vm::of_ending(plan, cx, vmi, Disruption::ForcedStop);
 }
 
 /// Whether an action deletes an object together with its dependents. Applications have their own impact.

@@ -80,7 +80,7 @@ impl Work {
 
 impl Assessment {
     pub(crate) fn basis(&self, classification: &Classification, inventory: &Inventory) -> Basis {
-        match self.plan() {
+        let mut basis = match self.plan() {
             Some(plan) => plan.basis(inventory),
             None if Self::may_reach_data(classification) || self.effect().deletes_data() => Basis {
                 required: self.effect().premises.required.clone(),
@@ -99,7 +99,10 @@ impl Assessment {
                 }
             }
             None => Basis::default(),
-        }
+        };
+        let guests = self.parts().iter().flat_map(|part| &part.premises.guests);
+        basis.guests.extend(guests.cloned());
+        basis
     }
 }
 
@@ -163,6 +166,7 @@ impl OperationPlan {
             .filter(|object| object.kind != Kind::App.as_str() && !listed(&object.kind));
         basis.objects = single.collect();
         basis.required.clone_from(&self.premises.required);
+        basis.guests.clone_from(&self.premises.guests);
         basis
     }
 

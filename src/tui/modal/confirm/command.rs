@@ -260,7 +260,7 @@ fn review(app: &mut App, change: Change<TypedCommand>) {
     }
     let launch = app.interactive.launches.last();
     if launch.is_some_and(|launch| launch.terminal == Some(TerminalUse::Shell)) {
-        let text = "what you type in the shell is neither checked nor journalled";
+        let text = "commands that you type in the shell are neither checked nor journalled";
         dialog
             .change
             .add_note(ImpactLine::new(ImpactLevel::Unknown, text));

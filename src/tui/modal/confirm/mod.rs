@@ -13,7 +13,7 @@ use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
 use super::{
     QUIET, TEXT_QUIET, break_glass,
-    operation::{self, backup, keep, state::Detour},
+    operation::{self, backup, keep, state::Detour, unpause},
     state::Modal,
 };
 use crate::{
@@ -324,6 +324,11 @@ pub(super) fn key(app: &mut App, key: KeyEvent, mut dialog: Box<ConfirmDialog>) 
         && let Some(offer) = keep::offer(app, &dialog.change)
     {
         return keep::leave(app, dialog.change.into_work(), offer);
+    }
+    if unpause::is_key(key)
+        && let Some(vmis) = unpause::offer(app, &dialog.change)
+    {
+        return unpause::leave(app, dialog.change.into_work(), vmis);
     }
     if dialog.asks_reason() {
         return reason_key(app, key, dialog);

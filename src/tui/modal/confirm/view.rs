@@ -13,7 +13,12 @@ use super::{
 };
 use crate::{
     gate::{ImpactLevel, KeepOffer, Section, Statement, Tier, Topic, Work},
-    tui::{app::App, masked_frame::as_typed, modal::operation::keep, requests},
+    tui::{
+        app::App,
+        masked_frame::as_typed,
+        modal::operation::{keep, unpause},
+        requests,
+    },
 };
 
 /// Draws the dialog over the screen.
@@ -104,7 +109,8 @@ fn protection(app: &App, dialog: &ConfirmDialog) -> Option<String> {
         KeepOffer::All => "ctrl-k to keep the data",
     });
     let back_up = dialog.backups.as_ref().map(|_| "ctrl-n to back up now");
-    let keys: Vec<&str> = keep.into_iter().chain(back_up).collect();
+    let unpause = unpause::offer(app, &dialog.change).map(|_| "ctrl-t to unpause it first");
+    let keys: Vec<&str> = keep.into_iter().chain(back_up).chain(unpause).collect();
     (!keys.is_empty()).then(|| format!("Press {}.", keys.join(", or ")))
 }
 

@@ -122,6 +122,7 @@ pub(crate) fn await_proof(app: &mut App) {
                 .is_some_and(|paused| paused.auto_sync.is_some())
                 .then(|| "auto-sync is on".to_owned())
         }
+        Awaited::Unpaused(vmis) => super::unpause::first_paused(&app.inventory, vmis),
         Awaited::Kept(offer) => keep::first_unkept(&app.inventory, offer),
     };
     if let Some(reason) = unproven {

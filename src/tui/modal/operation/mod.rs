@@ -6,6 +6,7 @@ pub(super) mod pause;
 
 pub(super) mod silence;
 pub(crate) mod state;
+pub(super) mod unpause;
 pub(super) mod view;
 
 use crossterm::event::{KeyCode, KeyEvent};

@@ -90,6 +90,8 @@ pub(super) enum Awaited {
     Kept(KeepOffer),
     /// That auto-sync of this Application is paused.
     Pause(ObjectRef),
+    /// That the guests of these VMIs run.
+    Unpaused(Vec<ObjectRef>),
 }
 
 /// What is needed to plan a change again.

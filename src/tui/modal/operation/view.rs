@@ -27,6 +27,11 @@ pub(in crate::tui::modal) fn lines(
             "auto-sync was not paused",
             "Once auto-sync is paused, the change is planned again for you to confirm.",
         ),
+        Some(Awaited::Unpaused(_)) => (
+            "unpausing the guest",
+            "the guest does not run",
+            "Once the guest runs, the change is planned again for you to confirm.",
+        ),
         Some(Awaited::Kept(_)) => (
             "keeping the volumes",
             "the volumes were not kept",

@@ -5,7 +5,7 @@ use std::process::Command;
 use redbutton::internal::{
     domain::{ObjectRef, Profile, Time},
     gate::{
-        ImpactLevel, OperationPlan,
+        ImpactLevel, OperationPlan, Tier,
         operation::{NodeOperation, ObjectOperation, Operation, PodOperation, VmOperation},
         plan_operation,
     },
@@ -388,4 +388,171 @@ fn a_boot_names_pending_changes_and_a_lack_of_room() {
         &plan_for(running(), Operation::Vm(VmOperation::Restart)),
         pending
     ));
+}
+
+impl Guest {
+    fn paused(self, reason: &str) -> Self {
+        let conditions = json!([{"type": "AgentConnected", "status": "True"}, {"type": "Paused", "status": "True", "reason": reason}]);
+        self.at("Paused", "Running")
+            .with(|guest| guest.vmi["status"]["conditions"] = conditions)
+    }
+}
+
+/// All that a plan says, in one text.
+fn told(plan: &OperationPlan) -> String {
+    let lines = plan.impact.iter().map(|line| line.text.as_str());
+    lines.collect::<Vec<_>>().join("\n")
+}
+
+#[test]
+fn a_guest_that_cannot_shut_down_is_powered_off_by_every_change() {
+    let guest = || Guest::new("a", "Always", "None");
+    let no_grace =
+        |guest: &mut Guest| guest.vmi["spec"]["terminationGracePeriodSeconds"] = json!(0);
+    let no_acpi = |guest: &mut Guest| {
+        guest.vmi["spec"]["domain"]["features"] = json!({"acpi": {"enabled": false}})
+    };
+    let changes = [
+        (
+            Operation::Vm(VmOperation::Stop),
+            ObjectRef::new(VM, "lab", "a"),
+        ),
+        (
+            Operation::Vm(VmOperation::Restart),
+            ObjectRef::new(VM, "lab", "a"),
+        ),
+        (DELETE, ObjectRef::new(VM, "lab", "a")),
+        (DELETE, ObjectRef::new(VMI, "lab", "a")),
+        (
+            Operation::Pod(PodOperation::Delete),
+            ObjectRef::new("Pod", "lab", "launcher-a"),
+        ),
+        (
+            Operation::Pod(PodOperation::Evict),
+            ObjectRef::new("Pod", "lab", "launcher-a"),
+        ),
+        (
+            Operation::Node(NodeOperation::Drain),
+            ObjectRef::new("Node", "", "n1"),
+        ),
+    ];
+    for (operation, target) in changes {
+        let plan = |guest| {
+            planned(
+                &cluster(items([guest])),
+                operation,
+                std::slice::from_ref(&target),
+            )
+        };
+        for (guest, reason) in [
+            (guest().paused("PausedByUser"), "it is paused"),
+            (
+                guest().paused("PausedIOError"),
+                "a disk error has paused it",
+            ),
+            (guest().with(no_grace), "it gets no grace period"),
+            (guest().with(no_acpi), "it has neither ACPI nor an agent"),
+        ] {
+            let plan = plan(guest);
+            let text = told(&plan);
+            assert!(
+                plan.tier >= Tier::Destroy && text.contains("is powered off"),
+                "{text}"
+            );
+            assert!(
+                text.contains(&format!("does not shut down, because {reason}")),
+                "{text}"
+            );
+            assert!(
+                !text.contains("is shut down") && !text.contains("shuts down"),
+                "{text}"
+            );
+            assert_eq!(
+                text.contains("virtctl unpause vmi a -n lab"),
+                reason.contains("paused"),
+                "{text}"
+            );
+        }
+        let text = told(&plan(guest()));
+        assert!(
+            text.contains("is shut down") || text.contains("shuts down"),
+            "{text}"
+        );
+        assert!(!text.contains("does not shut down"), "{text}");
+    }
+    let restart = Operation::Vm(VmOperation::Restart);
+    assert_eq!(plan_for(guest(), restart).tier, Tier::Disrupt);
+}
+
+#[test]
+fn a_vm_without_a_guest_is_only_deleted() {
+    let stopped = Guest::new("a", "Halted", "None").at("Stopped", "");
+    let plan = planned(
+        &cluster(items([stopped])),
+        DELETE,
+        &[ObjectRef::new(VM, "lab", "a")],
+    );
+    assert!(told(&plan).contains("the VM is deleted"), "{plan:#?}");
+}
+
+#[test]
+fn a_restart_that_no_node_takes_is_as_good_as_a_stop() {
+    let device =
+        json!({"name": "compute", "resources": {"requests": {"devices.kubevirt.io/tun": "1"}}});
+    let guest = Guest::new("a", "Always", "None");
+    let guest = guest.with(|guest| guest.pod["spec"]["containers"] = json!([device]));
+    let plan = plan_for(guest, Operation::Vm(VmOperation::Restart));
+    assert_eq!(plan.tier, Tier::Destroy);
+    let plan = format!("{plan:?}");
+    assert!(
+        plan.contains("stays down until a node") && !plan.contains("by itself"),
+        "{plan}"
+    );
+}
+
+#[test]
+fn a_typed_command_that_cuts_the_grace_period_powers_the_guest_off() {
+    let objects = Objects(items([Guest::new("a", "Always", "None")]));
+    for (command, is_cut) in [
+        ("virtctl restart a -n lab --force --grace-period=0", true),
+        ("virtctl stop a -n lab --force --grace-period 0", true),
+        ("oc delete pod launcher-a -n lab --force", true),
+        ("oc delete pod launcher-a -n lab --now", true),
+        ("oc adm drain n1 --grace-period=0", true),
+        ("virtctl stop a -n lab --force --grace-period=120", false),
+        ("oc adm drain n1 --force", false),
+        ("oc delete vmi a -n lab --grace-period=0", false),
+        ("virtctl restart a -n lab", false),
+    ] {
+        let impact = objects.explain(command)["impact"].to_string();
+        assert_eq!(
+            impact.contains("it gets no grace period"),
+            is_cut,
+            "{command}: {impact}"
+        );
+        assert_eq!(
+            impact.contains("is shut down") || impact.contains("shuts down"),
+            !is_cut,
+            "{command}: {impact}"
+        );
+    }
+}
+
+#[test]
+fn no_approval_covers_a_power_off() {
+    let guest = || Guest::new("a", "Always", "None");
+    let running = Objects(items([guest()]));
+    let paused = Objects(items([guest().paused("PausedByUser")]));
+    for command in [
+        "virtctl restart a -n lab",
+        "virtctl stop a -n lab",
+        "virtctl stop a -n lab | cat",
+    ] {
+        let judged = |objects: &Objects| {
+            let explained = objects.explain(command);
+            json!([explained["verdict"], explained["tier"]])
+        };
+        assert_eq!(judged(&running), json!(["allowed", "disrupt"]), "{command}");
+        assert_eq!(judged(&paused), json!(["ask", "destroy"]), "{command}");
+    }
 }

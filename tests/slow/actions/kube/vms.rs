@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
+use futures::future::join_all;
 use redbutton::internal::gate::{
     Outcome,
-    operation::{Operation, PodOperation, VmOperation},
+    operation::{ObjectOperation, Operation, PodOperation, VmOperation},
 };
 use serde_json::{Value, json};
 
@@ -86,9 +87,14 @@ async fn an_eviction_reports_what_became_of_the_vm() {
             "back",
             "Always",
             "None",
-            "its VM stopped and runs again on "
+            "its VM shut down and runs again on "
         ),
-        evicted("off", "RerunOnFailure", "None", "its VM stopped and is off"),
+        evicted(
+            "off",
+            "RerunOnFailure",
+            "None",
+            "its VM shut down and is off"
+        ),
         external,
     );
 }
@@ -159,7 +165,7 @@ async fn a_start_ends_with_its_error_and_a_crash_loop_can_be_stopped() {
         let outcome = world
             .act_on_vm(Operation::Vm(VmOperation::Start), "crash")
             .await;
-        assert_says(&outcome, "failed", "its new VMI failed: ");
+        assert_says(&outcome, "failed", "its new VMI failed: server error");
     };
     let looping = async {
         world
@@ -177,4 +183,65 @@ async fn a_start_ends_with_its_error_and_a_crash_loop_can_be_stopped() {
         assert!(vm["status"]["stateChangeRequests"][0].is_null(), "{vm}");
     };
     tokio::join!(too_large, crashing, looping);
+}
+
+impl World {
+    /// Creates a running VM that gets a second to shut down.
+    async fn run_impatient_vm(&self, name: &str) {
+        let spec = json!({"terminationGracePeriodSeconds": 1, "domain": {"memory": {"guest": "256Mi"}}, "volumes": [{"name": "boot", "containerDisk": {"image": "alpine"}}]});
+        let vm = json!({"metadata": {"name": name}, "spec": {"runStrategy": "Always", "template": {"spec": spec}}});
+        self.create(&format!("{BASE}/virtualmachines"), vm).await;
+        self.wait_for_vm(name, "Running").await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_outcome_says_how_the_guest_has_ended() {
+    let world = &World::open().await;
+    let ended = |(name, operation, is_paused, text)| async move {
+        world.run_impatient_vm(name).await;
+        if is_paused {
+            let paused = world
+                .act_on_vm(Operation::Vm(VmOperation::Pause), name)
+                .await;
+            assert_says(&paused, "done", "is Paused");
+        }
+        assert_says(&world.act_on_vm(operation, name).await, "done", text);
+    };
+    let [stop, restart] = [VmOperation::Stop, VmOperation::Restart].map(Operation::Vm);
+    let delete = Operation::Object(ObjectOperation::Delete { alone: false });
+    let clean = "guest shut down";
+    let cut = "guest was powered off without a shutdown";
+    let cases = [
+        ("a", stop, false, clean),
+        ("b", stop, true, cut),
+        ("c", restart, false, clean),
+        ("d", restart, true, cut),
+        ("e", delete, false, clean),
+        ("f", delete, true, cut),
+    ];
+    join_all(cases.into_iter().map(ended)).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_pause_that_comes_back_is_a_failure() {
+    let world = &World::open().await;
+    let after = |name: &'static str, operation, is_repaired| async move {
+        let fault = format!("kubevirt/vms/{name}/disk-full");
+        world.run_impatient_vm(name).await;
+        world.control("POST", &fault).await;
+        world.wait_for_vm(name, "Paused").await;
+        if is_repaired {
+            world.control("DELETE", &fault).await;
+        }
+        world.act_on_vm(Operation::Vm(operation), name).await
+    };
+    let (full, restarted, repaired) = tokio::join!(
+        after("full", VmOperation::Unpause, false),
+        after("restarted", VmOperation::Restart, false),
+        after("repaired", VmOperation::Unpause, true),
+    );
+    assert_says(&full, "failed", "a disk error has paused the guest again");
+    assert_says(&restarted, "failed", "a disk error has paused");
+    assert_says(&repaired, "done", "is Running on ");
 }

@@ -35,6 +35,9 @@ impl KubeWriter {
             Some(vmi) if *vmi.meta.uid == *previous => return Progress::Running(state),
             vmi => vmi,
         };
+        if vmi.as_ref().is_some_and(Vmi::has_io_error) {
+            return Progress::Failed("a disk error has paused its new guest".into());
+        }
         let is_up = matches!(&*vm.status, "Running" | "Paused" | "Migrating");
         match vmi.as_ref().map(|vmi| (&*vmi.phase, &vmi.meta.uid)) {
             Some(("Running", _)) if is_up => return Progress::Done(state),
@@ -42,7 +45,7 @@ impl KubeWriter {
                 return Progress::Failed("its new VMI has already shut down".into());
             }
             Some(("Failed", uid)) => {
-                let reason = self.last_warning(&vm.meta.key, uid).await;
+                let reason = self.first_error(&vm.meta.key, uid).await;
                 return Progress::Failed(with_reason("its new VMI failed", reason));
             }
             _ => {}
@@ -53,7 +56,7 @@ impl KubeWriter {
         {
             let uid = found["status"]["startFailure"]["lastFailedVMIUID"].as_str();
             let reason = self
-                .last_warning(&vm.meta.key, uid.unwrap_or_default())
+                .first_error(&vm.meta.key, uid.unwrap_or_default())
                 .await;
             let message = format!("{} to boot failed", counted(failure.count, "attempt"));
             return Progress::Failed(with_reason(&message, reason));

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use futures::future::join_all;
 
+use super::end::GuestEnd;
 use crate::{
     domain::{Key, Kind, Vmi, counted, join_truncated},
     gate::{
@@ -23,6 +24,8 @@ const MAX_LISTED: usize = 5;
 pub(in crate::gate) struct VmGuest {
     vmi: Key,
     uid: String,
+    /// Its VMI, if that could be read.
+    before: Option<Vmi>,
     node: String,
     disruption: Disruption,
 }
@@ -47,17 +50,21 @@ impl Observation {
 }
 
 impl VmGuest {
-    /// The guest in a virt-launcher pod or a VMI. Call it before the change is sent.
+    /// The guest in a virt-launcher pod, a VMI or a VM. Call it before the change is sent.
     pub(crate) async fn of(writer: &KubeWriter, target: &Target) -> Option<Self> {
         let key = &target.object.key;
         match Kind::parse(&target.object.kind)? {
-            Kind::Vmi => {
+            kind @ (Kind::Vm | Kind::Vmi) => {
                 let vmi = writer.read_vmi(key).await?;
                 (!vmi.has_ended()).then(|| Self {
                     vmi: key.clone(),
                     uid: vmi.meta.uid.to_string(),
                     node: vmi.node.to_string(),
-                    disruption: Disruption::VmiDeletion,
+                    disruption: match kind {
+                        Kind::Vm => Disruption::VmDeletion,
+                        _ => Disruption::VmiDeletion,
+                    },
+                    before: Some(vmi),
                 })
             }
             Kind::Pod => Self::of_pod(writer, target).await,
@@ -72,15 +79,17 @@ impl VmGuest {
         if has_ended(&pod) {
             return None;
         }
+        let vmi = Key::new(&target.object.key.namespace, owner["name"].as_str()?);
         let guest = Self {
-            vmi: Key::new(&target.object.key.namespace, owner["name"].as_str()?),
+            before: writer.read_vmi(&vmi).await,
+            vmi,
             uid: owner["uid"].as_str()?.to_owned(),
             node: pod["spec"]["nodeName"].as_str()?.to_owned(),
             disruption: Disruption::PodDeletion,
         };
         // the target pod of a migration has the same owner
-        let vmi = writer.read_vmi(&guest.vmi).await;
-        let is_elsewhere = vmi.is_some_and(|vmi| vmi.has_ended() || guest.has_moved(&vmi));
+        let before = guest.before.as_ref();
+        let is_elsewhere = before.is_some_and(|vmi| vmi.has_ended() || guest.has_moved(vmi));
         (!is_elsewhere).then_some(guest)
     }
 
@@ -103,7 +112,11 @@ impl VmGuest {
 
     /// Describes what became of it, as in `its VM has migrated to NODE`.
     pub(crate) async fn outcome(&self, writer: &KubeWriter) -> String {
-        format!("its VM {}", self.settle(writer).await.text)
+        let noun = match self.disruption {
+            Disruption::VmDeletion => "guest",
+            _ => "VM",
+        };
+        format!("its {noun} {}", self.settle(writer).await.text)
     }
 
     /// Describes what became of several guests. `None` if there are none.
@@ -148,7 +161,8 @@ impl VmGuest {
         match vmi.filter(|vmi| !vmi.has_ended()) {
             Some(vmi) if *vmi.meta.uid != *self.uid => match &*vmi.phase {
                 "Running" => {
-                    Observation::new(format!("stopped and runs again on {}", vmi.node), true)
+                    let ended = self.end(writer).await;
+                    Observation::new(format!("{ended} and runs again on {}", vmi.node), true)
                 }
                 _ => self.observe_stopped(writer, true).await,
             },
@@ -165,24 +179,36 @@ impl VmGuest {
         }
     }
 
+    /// Says how it has ended, worded to follow its name.
+    async fn end(&self, writer: &KubeWriter) -> &'static str {
+        match &self.before {
+            Some(before) => writer.end_of(before).await.describe(),
+            None => GuestEnd::Unknown.describe(),
+        }
+    }
+
     /// The state of a VM whose guest has stopped.
     async fn observe_stopped(&self, writer: &KubeWriter, is_starting: bool) -> Observation {
+        let ended = self.end(writer).await;
+        if self.disruption == Disruption::VmDeletion {
+            return Observation::new(ended, true);
+        }
         let Response::Ok(found) = writer.read(&Kind::Vm.at(&self.vmi)).await else {
-            return Observation::new("stopped", true);
+            return Observation::new(ended, true);
         };
         let vm = decode_vm(&found);
         let after = by_run_strategy(&vm, self.disruption);
         if !is_starting && !matches!(after, AfterShutdown::Boots(_)) {
             // the controller has yet to decide whether to rerun it
             let may_rerun = after == AfterShutdown::BootsIfFailed && &*vm.status != "Stopped";
-            let text = format!("stopped and is off (run strategy {})", vm.run_strategy);
+            let text = format!("{ended} and is off (run strategy {})", vm.run_strategy);
             return Observation::new(text, !may_rerun);
         }
         match writer.boot_progress(&found, &self.uid, String::new()).await {
             Progress::Failed(reason) | Progress::Stuck(reason) => {
-                Observation::new(format!("stopped, and {reason}"), true)
+                Observation::new(format!("{ended}, and {reason}"), true)
             }
-            _ => Observation::new("stopped and is not running again yet", false),
+            _ => Observation::new(format!("{ended} and is not running again yet"), false),
         }
     }
 }

@@ -33,7 +33,7 @@ impl KubeWriter {
                 let vmi = self.read_vmi(&vmi).await;
                 let reason = match migration.failure_reason(vmi.as_ref()) {
                     Some(reason) => Some(reason.to_owned()),
-                    None => self.last_warning(key, &migration.meta.uid).await,
+                    None => self.first_error(key, &migration.meta.uid).await,
                 };
                 Progress::Failed(with_reason("the migration failed", reason))
             }

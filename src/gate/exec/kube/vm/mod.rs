@@ -1,19 +1,24 @@
 //! Observes KubeVirt VMs after a change. Every text here says what was read, not what was predicted.
 
 mod boot;
+mod end;
 mod guest;
 
 mod migration;
 
+use std::sync::Arc;
+
 use serde_json::Value;
 
+pub(in crate::gate) use end::GuestEnd;
 pub(in crate::gate) use guest::VmGuest;
 
 use super::request::get;
 use crate::{
-    domain::{Key, Kind, Vmi},
+    domain::{Event, Key, Kind, Vmi},
     gate::{KubeWriter, exec::response::Response},
-    sources::kube::decode_vmi,
+    insight::diagnosis::Attempt,
+    sources::kube::{decode_event, decode_vmi},
 };
 
 impl KubeWriter {
@@ -33,24 +38,23 @@ impl KubeWriter {
         list["items"].as_array().cloned()
     }
 
-    /// The message of the newest warning about an object.
-    async fn last_warning(&self, key: &Key, uid: &str) -> Option<String> {
+    /// The events of the VMI or the migration with this UID, which outlast it.
+    async fn events_of(&self, key: &Key, uid: &str) -> Vec<Arc<Event>> {
         let Key { namespace, name } = key;
         let path = format!(
             "/api/v1/namespaces/{namespace}/events?fieldSelector=involvedObject.name%3D{name}"
         );
-        let events = self.read_items(path).await?;
-        let warnings = events
-            .iter()
-            .filter(|event| event["type"] == "Warning" && event["involvedObject"]["uid"] == uid);
-        // "Stopped" only says that a VMI has ended, and comes after the event that says why
-        let newest = warnings.max_by_key(|event| {
-            (
-                event["reason"] != "Stopped",
-                event["lastTimestamp"].as_str(),
-            )
-        })?;
-        newest["message"].as_str().map(str::to_owned)
+        let events = self.read_items(path).await.unwrap_or_default();
+        let events = events.iter().filter_map(decode_event);
+        events.filter(|event| event.about_uid == uid).collect()
+    }
+
+    /// The error that made the VMI or the migration with this UID fail.
+    async fn first_error(&self, key: &Key, uid: &str) -> Option<String> {
+        let events = self.events_of(key, uid).await;
+        let attempt = Attempt::new(events.iter().map(|event| &**event).collect());
+        let error = attempt.first_error().or(attempt.end())?;
+        Some(error.message.to_string())
     }
 }
 

@@ -5,7 +5,7 @@ use crate::{
     domain::Vmi,
     gate::{
         ImpactLevel, OperationPlan,
-        model::stakes::{GUEST_STATE, Loss, REBOOTS},
+        model::stakes::{GUEST_STATE, Loss},
         operation::{Operation, PodOperation},
         planner::impact::context::ImpactContext,
     },
@@ -71,31 +71,28 @@ fn of_disruption(
     }
     let level = match fate {
         Fate::Migrates | Fate::Blocks(_) | Fate::WaitsForController => ImpactLevel::Caution,
-        Fate::ShutsDown(_) | Fate::Unknown { .. } => ImpactLevel::Loss,
+        Fate::Ends(..) | Fate::Unknown { .. } => ImpactLevel::Loss,
     };
     plan.add_impact(level, format!("the VM {fate}"));
     if level == ImpactLevel::Loss && cx.targets.len() == 1 {
         plan.loss = Loss::Of(GUEST_STATE);
     }
-    let undo = match fate {
-        Fate::ShutsDown(AfterShutdown::Boots(_)) => Some(REBOOTS),
-        Fate::ShutsDown(AfterShutdown::StaysOff(_)) => Some("start the VM again"),
-        Fate::Migrates => Some("migrate the VM again"),
-        _ => None,
-    };
-    plan.undo = undo.map(Into::into);
     match fate {
-        Fate::ShutsDown(after) => {
+        Fate::Migrates => plan.undo = Some("migrate the VM again".into()),
+        Fate::Ends(ending, after) => {
             if VmState::of_vmi(vmi, None).has_guest() {
-                guest::of_shutdown(plan, cx, vmi);
+                guest::of_ending(plan, cx, vmi, disruption);
             }
-            let vm = cx.inventory.vms.get(&vmi.meta.key);
-            if let AfterShutdown::Boots(_) = after
-                && let Some(vm) = vm
-            {
-                guest::of_boot(plan, cx, vm);
+            match after {
+                AfterShutdown::Boots(_) => {
+                    let vm = cx.inventory.vms.get(&vmi.meta.key);
+                    let may_fit = vm.is_none_or(|vm| guest::of_boot(plan, cx, vm));
+                    guest::of_return(plan, ending, may_fit);
+                }
+                AfterShutdown::StaysOff(_) => plan.undo = Some("start the VM again".into()),
+                AfterShutdown::BootsIfFailed | AfterShutdown::Unknown(_) => plan.undo = None,
             }
         }
-        Fate::Migrates | Fate::Blocks(_) | Fate::WaitsForController | Fate::Unknown { .. } => {}
+        Fate::Blocks(_) | Fate::WaitsForController | Fate::Unknown { .. } => plan.undo = None,
     }
 }

@@ -6,7 +6,7 @@ use crate::{
     gate::{ImpactLevel, ImpactLine, OperationPlan, planner::impact::context::ImpactContext},
     insight::{
         capacity::{Forecast, PodPlacement},
-        vm_fate::{Disruption, Fate, fate},
+        vm_fate::{Disruption, Ending, Fate, fate},
     },
 };
 
@@ -29,16 +29,21 @@ pub(in crate::gate::planner::impact) fn on_node(
     cx.require_kind(plan, Kind::Vmi, "VMs");
     let vmis = cx.inventory.vmis.iter();
     let vmis = vmis.filter(|vmi| *vmi.node == *node && !vmi.has_ended());
-    let mut vms: Vec<DrainedVm> = vmis.map(|vmi| drained(cx, vmi, forecast)).collect();
+    let mut vms: Vec<DrainedVm> = vmis.map(|vmi| drained(plan, cx, vmi, forecast)).collect();
     vms.compact_sort_by_key(|vm| !vm.blocks);
     plan.impact.extend(vms.iter().map(|vm| vm.line.clone()));
     vms
 }
 
-fn drained(cx: &ImpactContext<'_>, vmi: &Vmi, forecast: &Forecast) -> DrainedVm {
+fn drained(
+    plan: &mut OperationPlan,
+    cx: &ImpactContext<'_>,
+    vmi: &Vmi,
+    forecast: &Forecast,
+) -> DrainedVm {
     use ImpactLevel::{Caution, Loss, Unknown};
     use PodPlacement::{Nowhere, On, Tight};
-    let pod = placement::launcher(cx, vmi).map(|pod| pod.meta.key.clone());
+    let pod = cx.inventory.guest_pod(vmi).map(|pod| pod.meta.key.clone());
     let target = pod.as_ref().and_then(|pod| forecast.placement(pod));
     let fate = fate(cx.inventory, vmi, Disruption::Eviction);
     let (level, blocks, text) = match (&fate, target) {
@@ -71,7 +76,15 @@ fn drained(cx: &ImpactContext<'_>, vmi: &Vmi, forecast: &Forecast) -> DrainedVm 
             (None, Some(On(node))) => (Caution, false, format!("migrates, and fits on {node}")),
             (None, _) => (Caution, false, fate.to_string()),
         },
-        (Fate::ShutsDown(_), target) => {
+        (&Fate::Ends(ending, _), target) => {
+            guest::record(plan, vmi, ending);
+            let unclean = match ending {
+                Ending::Shutdown => String::new(),
+                Ending::PowerOff(reason) => {
+                    plan.impact.extend(guest::unpause_first(vmi, reason));
+                    format!("; it does not shut down, because {reason}")
+                }
+            };
             let node = match target {
                 Some(On(node)) => format!("; it fits on {node}"),
                 Some(Tight(reason)) => format!("; the other nodes are tight: {reason}"),
@@ -80,7 +93,7 @@ fn drained(cx: &ImpactContext<'_>, vmi: &Vmi, forecast: &Forecast) -> DrainedVm 
             };
             let disks = guest::lost_disks(&vmi.spec);
             let disks = disks.map_or_else(String::new, |line| format!("; {}", line.text));
-            (Loss, false, format!("{fate}{node}{disks}"))
+            (Loss, false, format!("{fate}{node}{unclean}{disks}"))
         }
         (Fate::Unknown { blocker: None, .. }, Some(Nowhere(reason))) => (
             Loss,

@@ -13,12 +13,6 @@ use crate::{
     },
 };
 
-/// Returns the virt-launcher pod that a VM runs in now.
-pub(super) fn launcher<'a>(cx: &ImpactContext<'a>, vmi: &'a Vmi) -> Option<&'a Pod> {
-    let mut pods = cx.inventory.launchers(vmi).map(|pod| &**pod);
-    pods.find(|pod| !pod.is_finished() && pod.node.as_ref() == Some(&vmi.node))
-}
-
 /// Describes the migrations of a VM that failed since its last successful one.
 pub(super) fn failures(cx: &ImpactContext<'_>, vmi: &Vmi) -> Option<String> {
     let migrations = cx.inventory.migrations.in_namespace(vmi.meta.namespace());
@@ -30,7 +24,9 @@ pub(super) fn failures(cx: &ImpactContext<'_>, vmi: &Vmi) -> Option<String> {
 pub(super) fn of_migration(plan: &mut OperationPlan, cx: &ImpactContext<'_>, vmi: &Vmi) -> bool {
     let vmis = cx.targets.iter();
     let vmis = vmis.filter_map(|key| cx.inventory.vmis.get(key));
-    let launchers = vmis.filter_map(|vmi| launcher(cx, vmi)).collect();
+    let launchers = vmis
+        .filter_map(|vmi| Some(&**cx.inventory.guest_pod(vmi)?))
+        .collect();
     of_target(plan, cx, vmi, launchers)
 }
 
@@ -58,7 +54,7 @@ fn of_target(
     let pod = if cx.inventory.nodes.is_empty() {
         None
     } else {
-        launcher(cx, vmi)
+        cx.inventory.guest_pod(vmi)
     };
     let Some(pod) = pod else {
         let text = format!(

@@ -5,7 +5,8 @@ use crate::{
     domain::{Key, Vm},
     gate::{ImpactLevel, ImpactLine, OperationPlan, planner::impact::context::ImpactContext},
     insight::vm_fate::{
-        RunStrategy, VmRequest, VmState, has_pending_start, stops_by_halting, strategy_after,
+        Disruption, Ending, RunStrategy, VmRequest, VmState, has_pending_start, stops_by_halting,
+        strategy_after,
     },
 };
 
@@ -21,50 +22,76 @@ pub(in crate::gate) fn of_request(
     let vmi = cx.inventory.vmis.get(key);
     let boots = matches!(request, VmRequest::Start | VmRequest::Restart);
     let may_fit = !boots || vm.is_none_or(|vm| guest::of_boot(plan, cx, vm));
+    let disruption = match request {
+        VmRequest::Stop => Some(Disruption::Stop),
+        VmRequest::Restart => Some(Disruption::Restart),
+        _ => None,
+    };
+    let first = plan.impact.len();
+    let ending = match (disruption, vmi) {
+        _ if !state.has_guest() => None,
+        (Some(disruption), Some(vmi)) => Some(guest::of_ending(plan, cx, vmi, disruption)),
+        (Some(_), None) => {
+            if let Some(vm) = vm {
+                guest::of_disks(plan, &vm.spec);
+            }
+            Some(Ending::Shutdown)
+        }
+        (None, _) => None,
+    };
     if request != VmRequest::Migrate || vmi.is_none_or(|vmi| placement::of_migration(plan, cx, vmi))
     {
-        plan.impact
-            .push(effect(request, state.has_guest(), may_fit));
+        plan.impact.insert(first, effect(request, ending, may_fit));
     }
     if let Some(vm) = vm {
         of_run_strategy(plan, vm, request);
     }
-    let shuts_down = state.has_guest() && matches!(request, VmRequest::Stop | VmRequest::Restart);
+    if let (VmRequest::Restart, Some(ending)) = (request, ending) {
+        guest::of_return(plan, ending, may_fit);
+    }
     match (request, vmi) {
         (VmRequest::Pause, Some(vmi)) => guest::of_outage(plan, cx, vmi),
-
-        (_, Some(vmi)) if shuts_down => guest::of_shutdown(plan, cx, vmi),
-        (_, None) if shuts_down => {
-            if let Some(vm) = vm {
-                guest::of_disks(plan, &vm.spec);
-            }
-        }
+        (VmRequest::Unpause | VmRequest::Restart, Some(vmi)) => guest::of_io_error(plan, cx, vmi),
         _ => {}
     }
 }
 
-/// The effect of a request on the guest.
-fn effect(request: VmRequest, has_guest: bool, may_fit: bool) -> ImpactLine {
-    use ImpactLevel::{Caution, Plain};
-    let (level, text, plural) = match (request, has_guest, may_fit) {
-        (VmRequest::Start, _, true) | (VmRequest::Restart, false, true) => {
+/// The effect of a request on the guest. `ending` is how that ends, if it does.
+fn effect(request: VmRequest, ending: Option<Ending>, may_fit: bool) -> ImpactLine {
+    use Ending::{PowerOff, Shutdown};
+    use ImpactLevel::{Caution, Loss, Plain};
+    let (level, text, plural) = match (request, ending, may_fit) {
+        (VmRequest::Start, _, true) | (VmRequest::Restart, None, true) => {
             (Plain, "the VM boots", "boot")
         }
-        (VmRequest::Start, _, false) | (VmRequest::Restart, false, false) => {
+        (VmRequest::Start, _, false) | (VmRequest::Restart, None, false) => {
             (Plain, "a new VMI waits for a node", "wait for a node")
         }
-        (VmRequest::Restart, true, true) => (
+        (VmRequest::Restart, Some(Shutdown), true) => (
             Caution,
             "the VM shuts down and boots again",
             "shut down and boot again",
         ),
-        (VmRequest::Restart, true, false) => (
+        (VmRequest::Restart, Some(Shutdown), false) => (
             Caution,
             "the VM shuts down, and a new VMI waits for a node",
             "shut down and wait for a node",
         ),
-        (VmRequest::Stop, true, _) => (Caution, "the VM is shut down", "are shut down"),
-        (VmRequest::Stop, false, _) => (
+        (VmRequest::Restart, Some(PowerOff(_)), true) => (
+            Loss,
+            "the VM is powered off and boots again",
+            "are powered off and boot again",
+        ),
+        (VmRequest::Restart, Some(PowerOff(_)), false) => (
+            Loss,
+            "the VM is powered off, and a new VMI waits for a node",
+            "are powered off and wait for a node",
+        ),
+        (VmRequest::Stop, Some(Shutdown), _) => (Caution, "the VM is shut down", "are shut down"),
+        (VmRequest::Stop, Some(PowerOff(_)), _) => {
+            (Loss, "the VM is powered off", "are powered off")
+        }
+        (VmRequest::Stop, None, _) => (
             Plain,
             "no guest runs now, and none boots until the VM is started",
             "have no running guest, and stay down until they are started",
