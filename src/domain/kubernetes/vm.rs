@@ -1,7 +1,8 @@
 //! KubeVirt VMs, VMIs, migrations and DataVolumes.
 
 use crate::domain::{
-    Condition, Conditions, HasMeta, Labels, List, Meta, Moment, Quantity, Text, Time, short_modes,
+    Affinity, Condition, Conditions, HasMeta, Labels, List, Meta, Moment, Quantity, Text, Time,
+    Toleration, short_modes,
 };
 
 /// A VirtualMachine.
@@ -31,6 +32,12 @@ pub struct Vm {
     pub instancetype_revision: Option<Text>,
     /// The memory that its pod requests for the guest, where that is not the guest's memory.
     pub pod_memory: Option<Quantity>,
+    /// The affinity in its template.
+    pub affinity: Affinity,
+    /// The tolerations in its template.
+    pub tolerations: List<Toleration>,
+    /// The resource that its pod requests for each host device and GPU.
+    pub device_resources: Vec<Text>,
     /// Whether the template sets `domain.memory.guest`.
     pub has_guest_memory: bool,
     /// `status.startFailure`. KubeVirt keeps it after the VM is halted.

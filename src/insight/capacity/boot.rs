@@ -1,16 +1,17 @@
 //! Checks whether any node can take a VM that is about to boot.
 
+use std::collections::BTreeMap;
+
 use super::{
     scheduler::{SCHEDULABLE, Scoring, Simulation, Snapshot},
     what_if::{has_kubevirt, vm_requests},
 };
 use crate::{
-    domain::{Container, Kind, Labels, Pod, PodSpec, ResourceList, Toleration, Vm},
+    domain::{Container, Kind, Labels, Pod, PodSpec, Quantity, ResourceList, Vm},
     inventory::Inventory,
 };
 
-/// Why no node takes the next pod of a VM, once its present one is gone. `None` does not prove that it
-/// fits: the affinity, tolerations and devices in a VM's template are not known.
+/// Why no node takes the next pod of a VM, once its present one is gone.
 pub(crate) fn boot_refusal(inventory: &Inventory, vm: &Vm) -> Option<String> {
     if inventory.nodes.is_empty() || !inventory.is_listed(Kind::Node.as_str()) {
         return None;
@@ -38,7 +39,7 @@ pub(crate) fn boot_refusal(inventory: &Inventory, vm: &Vm) -> Option<String> {
     placed.err().map(|refusals| refusals.summary())
 }
 
-/// The pod that KubeVirt would create, with no constraint that is not certain.
+/// The pod that KubeVirt would create from the VM's template, before any webhook changes it.
 fn estimated_pod(inventory: &Inventory, vm: &Vm) -> Option<Pod> {
     let (instancetype, _) = &vm.instance_type;
     let (vcpus, guest) = if instancetype.is_empty() {
@@ -49,8 +50,13 @@ fn estimated_pod(inventory: &Inventory, vm: &Vm) -> Option<Pod> {
     };
     let memory = vm.pod_memory.unwrap_or(guest);
     let [cpu, memory] = vm_requests(inventory, i64::from(vcpus), memory);
+    let mut requests = BTreeMap::from([("cpu".into(), cpu), ("memory".into(), memory)]);
+    for device in &vm.device_resources {
+        let count = requests.entry(device.clone()).or_default();
+        *count = count.plus(Quantity::whole(1));
+    }
     let container = Container {
-        requests: ResourceList::new(vec![("cpu".into(), cpu), ("memory".into(), memory)]),
+        requests: ResourceList::new(requests.into_iter().collect()),
         ..Container::default()
     };
     let labels = vm.spec.node_selector.iter();
@@ -61,14 +67,11 @@ fn estimated_pod(inventory: &Inventory, vm: &Vm) -> Option<Pod> {
     if has_kubevirt(inventory) {
         selector.push((SCHEDULABLE.into(), "true".into()));
     }
-    let any_taint = Toleration {
-        operator: "Exists".into(),
-        ..Toleration::default()
-    };
     let spec = PodSpec {
         containers: std::iter::once(container.into()).collect(),
         node_selector: Labels::new(selector),
-        tolerations: std::iter::once(any_taint).collect(),
+        affinity: vm.affinity.clone(),
+        tolerations: vm.tolerations.clone(),
         ..PodSpec::default()
     };
     let mut pod = Pod {
@@ -76,5 +79,6 @@ fn estimated_pod(inventory: &Inventory, vm: &Vm) -> Option<Pod> {
         ..Pod::default()
     };
     pod.meta.key = vm.meta.key.clone();
+    pod.meta.labels = vm.spec.labels.clone();
     Some(pod)
 }

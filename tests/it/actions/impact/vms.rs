@@ -556,3 +556,31 @@ fn no_approval_covers_a_power_off() {
         assert_eq!(judged(&paused), json!(["ask", "destroy"]), "{command}");
     }
 }
+
+#[test]
+fn a_boot_checks_the_affinity_tolerations_and_devices_of_the_template() {
+    let node = json!({
+        "metadata": {"labels": {"disk": "fast"}},
+        "spec": {"taints": [{"key": "vms", "effect": "NoSchedule"}]},
+        "status": {"allocatable": {"cpu": "16", "memory": "32Gi", "pods": "50", "example.com/gpu": "1"}, "conditions": [{"type": "Ready", "status": "True"}]},
+    });
+    let is_refused = |taint: &str, disk: &str, gpus: usize| {
+        let requirement = json!({"key": "disk", "operator": "In", "values": [disk]});
+        let terms = json!({"nodeSelectorTerms": [{"matchExpressions": [requirement]}]});
+        let mut guest = Guest::new("a", "Always", "None");
+        guest.vm["status"]["conditions"] = json!([{"type": "RestartRequired", "status": "True"}]);
+        guest.vm["spec"]["template"]["spec"] = json!({
+            "affinity": {"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": terms}},
+            "tolerations": [{"key": taint, "operator": "Exists"}],
+            "domain": {"memory": {"guest": "2Gi"}, "devices": {"gpus": vec![json!({"deviceName": "example.com/gpu"}); gpus]}},
+        });
+        let node = object("v1", "Node", ("", "n1"), node.clone());
+        let inventory = cluster(vec![guest.vm, guest.vmi, guest.pod, node]);
+        let plan = on_a(&inventory, Operation::Vm(VmOperation::Restart));
+        has_impact(&plan, "fits on no node")
+    };
+    assert!(!is_refused("vms", "fast", 1));
+    assert!(is_refused("other", "fast", 1));
+    assert!(is_refused("vms", "slow", 1));
+    assert!(is_refused("vms", "fast", 2));
+}

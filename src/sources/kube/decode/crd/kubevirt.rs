@@ -1,12 +1,14 @@
 //! Decodes KubeVirt and CDI objects.
 
+use serde::Deserialize;
+
 use super::Json;
 use crate::{
     domain::{
         AbortStatus, DataVolume, Disk, DiskSource, Interface, Labels, Migration, MigrationState,
         Quantity, StartFailure, Text, Vm, VmSpec, Vmi,
     },
-    sources::kube::translate::Translator,
+    sources::kube::{translate::Translator, wire},
 };
 
 fn amount(value: Json<'_>) -> Quantity {
@@ -24,6 +26,10 @@ fn pod_memory(domain: Json<'_>) -> Option<Quantity> {
     }
     let request = amount(domain.at("resources.requests.memory"));
     (!request.is_zero()).then_some(request)
+}
+
+fn host_devices(devices: Json<'_>) -> impl Iterator<Item = Json<'_>> {
+    devices.list("hostDevices").chain(devices.list("gpus"))
 }
 
 fn count(object: Json<'_>, path: &str) -> u32 {
@@ -75,15 +81,14 @@ impl Translator {
             "" => spec.text("instancetype.revisionName"),
             name => name,
         };
+        let template = spec.at("template.spec");
+        let affinity = wire::Affinity::deserialize(template.at("affinity").0);
         Vm {
             meta: self.json_meta(object),
             run_strategy: self.text(strategy),
             status: self.text(status.text("printableStatus")),
             ready: status.flag("ready"),
-            spec: self.vm_spec(
-                spec.at("template.spec"),
-                spec.at("template.metadata.labels"),
-            ),
+            spec: self.vm_spec(template, spec.at("template.metadata.labels")),
             conditions: self.json_conditions(object, "status.conditions"),
             data_volumes: spec
                 .list("dataVolumeTemplates")
@@ -98,6 +103,15 @@ impl Translator {
                 .map(|request| self.text(request.text("action")))
                 .collect(),
             pod_memory: pod_memory(spec.at("template.spec.domain")),
+            affinity: self.affinity(&affinity.unwrap_or_default()),
+            tolerations: template
+                .list("tolerations")
+                .filter_map(|toleration| wire::Toleration::deserialize(toleration.0).ok())
+                .map(|toleration| self.toleration(&toleration))
+                .collect(),
+            device_resources: host_devices(template.at("domain.devices"))
+                .filter_map(|device| self.text_if_set(device.text("deviceName")))
+                .collect(),
             instancetype_kind: self.text(spec.text("instancetype.kind")),
             instancetype_revision: self.text_if_set(revision),
             start_failure: status.has("startFailure").then(|| StartFailure {
@@ -145,9 +159,7 @@ impl Translator {
                 .list("interfaces")
                 .map(|interface| self.interface(interface, &networks))
                 .collect(),
-            host_devices: devices
-                .list("hostDevices")
-                .chain(devices.list("gpus"))
+            host_devices: host_devices(devices)
                 .map(|device| self.text(device.text("name")))
                 .collect(),
             node_selector: self.string_map(spec.at("nodeSelector")),
