@@ -281,16 +281,12 @@ impl Inventory {
     /// the counts from its operation and from its events. Events remain after an operation has been
     /// replaced.
     pub fn self_heals(&self, app: &App) -> i64 {
-        let counted = app
-            .operation
-            .as_ref()
-            .map_or(0, |operation| operation.self_heals);
         let from_events: i64 = self
             .self_heal_events(app)
             .iter()
             .map(|event| i64::from(event.count.max(1)))
             .sum();
-        counted.max(from_events)
+        app.self_heals().max(from_events)
     }
 
     /// Returns the completion events of self-heal syncs of the current revision, oldest first. Such

@@ -62,6 +62,9 @@ pub struct App {
     pub before: Option<Box<Operation>>,
     /// Whether an operation has been requested and has not finished.
     pub operation_filed: bool,
+    /// The self-heal count in that request. Argo CD drops the last operation when it files the next,
+    /// so until that one starts, this is the only count.
+    pub heals_filed: i64,
     /// Past syncs, oldest first.
     pub history: Vec<Deployed>,
     /// Time of the last reconciliation.
@@ -105,6 +108,12 @@ impl App {
             op.phase == Phase::Running
                 && (op.retries > 0 || op.message.contains("Retrying attempt"))
         })
+    }
+
+    /// Returns how often self-heal has synced the current revision, as the Application counts it.
+    pub(crate) fn self_heals(&self) -> i64 {
+        let operation = self.operation.as_ref();
+        operation.map_or(self.heals_filed, |operation| operation.self_heals)
     }
 
     /// Whether Argo CD cannot build the commit that it has. Each sync is then of an older one, or has the same error.

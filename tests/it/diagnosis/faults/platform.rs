@@ -122,6 +122,24 @@ fn self_heal_is_a_confirmed_fight_only_with_a_second_writer() {
 }
 
 #[test]
+fn a_self_heal_loop_is_found_between_the_request_for_a_sync_and_its_start() {
+    let resources = json!([{"group": "apps", "kind": "Deployment", "namespace": "shop", "name": "api", "status": "OutOfSync"}]);
+    let with_request = |count: i64| {
+        let request =
+            json!({"initiatedBy": {"automated": true}, "sync": {"autoHealAttemptsCount": count}});
+        application(resources.clone(), json!({"sync": {"status": "OutOfSync"}}))
+            .patch("Application", "shop", json!({"operation": request}))
+            .patch(
+                "Deployment",
+                "api",
+                json!({"metadata": {"generation": 2}, "status": {"observedGeneration": 2}}),
+            )
+    };
+    with_request(4).assert_one_incident("sync-changes-nothing", "Application/shop");
+    with_request(1).assert_no_incidents();
+}
+
+#[test]
 fn an_application_joins_the_incident_of_a_resource_without_knowing_its_health() {
     let resource = |kind: &str, name: &str| json!({"kind": kind, "namespace": "shop", "name": name, "status": "Synced"});
     let names: Vec<String> = (0..8).map(|nth| format!("settings-{nth}")).collect();

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use crate::{
     domain::{
-        App, AppResource, Custom, Event, FieldWriter, Object, ObjectRef, Operation, Phase,
-        SyncStatus, Workload,
+        App, AppResource, Custom, Event, FieldWriter, Object, ObjectRef, Phase, SyncStatus,
+        Workload,
     },
     insight::diagnosis::{
         Evidence, causes, confidence,
@@ -50,13 +50,14 @@ struct ConflictingWriter {
 
 /// Looks for a conflict over a field. Returns whether there is one.
 pub(crate) fn examine(cx: &mut Context<'_>, app: &App, object: &ObjectRef) -> bool {
-    let Some(op) = app.operation.as_ref() else {
-        return false;
+    let keeps_syncing = match &app.operation {
+        Some(op) => matches!(op.phase, Phase::Succeeded | Phase::Running),
+        None => app.operation_filed,
     };
-    if app.sync != SyncStatus::OutOfSync || !matches!(op.phase, Phase::Succeeded | Phase::Running) {
+    if app.sync != SyncStatus::OutOfSync || !keeps_syncing {
         return false;
     }
-    let Some((count, mut evidence)) = sync_count(cx, app, object, op) else {
+    let Some((count, mut evidence)) = sync_count(cx, app, object) else {
         return false;
     };
     let drifting = app
@@ -130,16 +131,14 @@ fn unchanged_by(cx: &Context<'_>, resource: &AppResource, syncs: i64) -> Option<
 
 /// Returns how often the same revision was synced, from Argo CD's counter or its events, with
 /// evidence.
-fn sync_count(
-    cx: &Context<'_>,
-    app: &App,
-    object: &ObjectRef,
-    op: &Operation,
-) -> Option<(i64, Vec<Evidence>)> {
-    if op.self_heals >= MIN_SELF_HEALS {
-        let path = "status.operationState.operation.sync.autoHealAttemptsCount";
-        let evidence = field(object, path, op.self_heals.to_string());
-        return Some((op.self_heals, vec![evidence]));
+fn sync_count(cx: &Context<'_>, app: &App, object: &ObjectRef) -> Option<(i64, Vec<Evidence>)> {
+    let path = match app.operation {
+        Some(_) => "status.operationState.operation.sync.autoHealAttemptsCount",
+        None => "operation.sync.autoHealAttemptsCount",
+    };
+    let counted = app.self_heals();
+    if counted >= MIN_SELF_HEALS {
+        return Some((counted, vec![field(object, path, counted.to_string())]));
     }
     let events = cx.inventory().self_heal_events(app);
     if let Some(last) = events.last()

@@ -9,6 +9,13 @@ use crate::{
     sources::kube::translate::Translator,
 };
 
+/// Returns the self-heal count in the request for an operation.
+fn self_heals(request: Json<'_>) -> i64 {
+    request
+        .int("sync.selfHealAttemptsCount")
+        .max(request.int("sync.autoHealAttemptsCount"))
+}
+
 impl Translator {
     /// Decodes an application.
     pub(crate) fn app(&mut self, object: Json<'_>, via: AppVia, instance: &str) -> App {
@@ -58,6 +65,7 @@ impl Translator {
                 .then(|| self.operation(status.at("operationState"))),
             before: None,
             operation_filed: object.has("operation"),
+            heals_filed: self_heals(object.at("operation")),
             history: status
                 .list("history")
                 .map(|entry| self.deployed(entry))
@@ -124,9 +132,7 @@ impl Translator {
 
     fn operation(&mut self, state: Json<'_>) -> Operation {
         let request = state.at("operation");
-        let heals = request
-            .int("sync.selfHealAttemptsCount")
-            .max(request.int("sync.autoHealAttemptsCount"));
+        let heals = self_heals(request);
         Operation {
             phase: Phase::parse(state.text("phase")),
             message: self.message(state.text("message")),
