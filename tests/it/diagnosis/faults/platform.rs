@@ -140,6 +140,23 @@ fn a_self_heal_loop_is_found_between_the_request_for_a_sync_and_its_start() {
 }
 
 #[test]
+fn a_sync_that_waits_to_start_is_an_incident_only_once_argo_cd_stops_comparing() {
+    let resources = json!([{"group": "apps", "kind": "Deployment", "namespace": "shop", "name": "api", "status": "OutOfSync"}]);
+    let compared = |seconds| {
+        let status = json!({"sync": {"status": "OutOfSync"}, "reconciledAt": ago(seconds)});
+        let request = json!({"initiatedBy": {"automated": true}, "sync": {}});
+        application(resources.clone(), status).patch(
+            "Application",
+            "shop",
+            json!({"operation": request}),
+        )
+    };
+    compared(2).assert_no_incidents();
+    let cause = compared(1800).assert_one_incident("app-out-of-sync", "Application/shop");
+    assert!(cause.title.contains("last compared 30m ago"), "{cause:?}");
+}
+
+#[test]
 fn an_application_joins_the_incident_of_a_resource_without_knowing_its_health() {
     let resource = |kind: &str, name: &str| json!({"kind": kind, "namespace": "shop", "name": name, "status": "Synced"});
     let names: Vec<String> = (0..8).map(|nth| format!("settings-{nth}")).collect();

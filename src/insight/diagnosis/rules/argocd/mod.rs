@@ -337,17 +337,18 @@ fn check_stalled(cx: &mut Context<'_>, app: &App, object: &ObjectRef) -> bool {
         return false;
     }
     let out_of_sync_since = crate::insight::health::drift::out_of_sync_since(cx.inventory(), app);
-    let last_sync = app
-        .operation
-        .as_ref()
-        .and_then(|op| op.finished)
-        .or(app.meta.created.time());
+    let (last_step, step) = match &app.operation {
+        Some(op) => (op.finished, "synced"),
+        // Argo CD has dropped the last sync for one that waits to start.
+        None if app.operation_filed => (app.reconciled, "compared"),
+        None => (app.meta.created.time(), "synced"),
+    };
     let allowed = if app.auto_sync.is_some() {
         LONGEST_ROLLOUT
     } else {
         LONGEST_UNSYNCED
     };
-    let Some(age) = lasts(out_of_sync_since.or(last_sync), allowed) else {
+    let Some(age) = lasts(out_of_sync_since.or(last_step), allowed) else {
         return false;
     };
     let differing = names(app, |own| own.sync == SyncStatus::OutOfSync);
@@ -355,7 +356,7 @@ fn check_stalled(cx: &mut Context<'_>, app: &App, object: &ObjectRef) -> bool {
     let since = if out_of_sync_since.is_some() {
         format!("for {}", span(age))
     } else {
-        format!("and was last synced {} ago", span(age))
+        format!("and was last {step} {} ago", span(age))
     };
     cx.fail(
         format!("{} is OutOfSync {since}", app.meta.name()),
