@@ -274,8 +274,11 @@ fn dialogs_of_prepared_objects() {
         subject.prepare(&session, name);
         let screen = &mut session.screen;
         screen.row(subject.location().0, name);
-        open(screen, entry);
         // The console may not have observed the prepared state yet.
+        if *subject == Job {
+            screen.wait(" Complete ");
+        }
+        open(screen, entry);
         let deadline = Instant::now() + TIMEOUT;
         while screen.text().contains("It was refused") {
             assert!(Instant::now() < deadline, "{}", screen.text());
