@@ -344,7 +344,11 @@ fn a_restart_offers_to_unpause_first_and_powers_off_a_guest_that_has_panicked() 
     let (_, outcome) = confirm(&mut session);
     assert_has(&outcome, &["was restarted", "Its guest shut down"]);
 
+    // The log of a ready pod is read again only every few minutes, unless its diagnosis is open.
+    session.screen.send("d");
+    session.screen.wait_absent("╭ VMs ");
     session.control("kubevirt/vms/ferry/guest-panics");
+    session.screen.close("VM ferry has panicked");
     session.screen.wait("Panicked");
     session.screen.choose("restart the VM");
     session.screen.wait("DESTRUCTIVE OPERATION");
