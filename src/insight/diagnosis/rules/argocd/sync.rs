@@ -209,7 +209,6 @@ fn hook(
         return false;
     }
     let outcome = result_of(object, result).evidence();
-    let values = Comparison::differs(outcome, "Succeeded");
     let level = if failed {
         confidence::CERTAIN
     } else {
@@ -217,11 +216,8 @@ fn hook(
     };
     let facts = [("hook", &*result.name), ("phase", &result.hook)];
     let cause = causes::SYNC_HOOK_FAILED;
-    let evidence = vec![message(object, op).evidence()];
-    let finding = Finding::new(cause, &reference, level)
-        .evidence(evidence)
-        .facts(&facts)
-        .confirmed_by(values);
+    let mut finding = Finding::new(cause, &reference, level).facts(&facts);
+    finding.quote([message(object, op).evidence(), outcome]);
     cx.report(finding);
     cx.explain(|found| found.cause == cause, before, confidence::POSSIBLE);
     true

@@ -4,7 +4,9 @@ use std::collections::BTreeSet;
 
 use super::{
     error::{self, PveError},
-    guest, host, storage, task,
+    guest, host,
+    setting::Setting,
+    storage, task,
 };
 use crate::{
     domain::{Guest, GuestBackup, GuestVolume, PveState, PveTask, counted, join_truncated},
@@ -12,7 +14,6 @@ use crate::{
         diagnosis::{
             Evidence, causes, confidence,
             engine::{
-                comparison::Comparison,
                 context::Context,
                 findings::{Finding, Mark, Remark},
                 signal::field,
@@ -80,10 +81,11 @@ pub(super) fn examine(cx: &mut Context<'_>, guest: &Guest, state: &PveState, own
         facts.push(("difference", &difference));
     }
     let before = cx.findings.mark();
-    let values = Comparison::differs(task::status_evidence(last), "OK");
+    let setting = Setting::named(guest, reason);
+    evidence.extend(setting.iter().flat_map(|own| own.evidence(guest, state)));
     guest::report(
         cx,
-        values,
+        None,
         causes::PVE_BACKUP_FAILED,
         guest,
         level,

@@ -13,6 +13,7 @@ use crate::{
         rules::proxmox::{
             error::{self, PveError},
             guest::{self, report},
+            setting::{self, Setting},
             task,
         },
     },
@@ -74,7 +75,7 @@ fn ha_error(cx: &mut Context<'_>, guest: &Guest, state: &PveState) {
 /// Explains from its newest task why a guest that should run is stopped.
 fn stopped(cx: &mut Context<'_>, guest: &Guest, state: &PveState) {
     if let Some(start) = state.failed_start(guest) {
-        return failed_start(cx, guest, start);
+        return failed_start(cx, guest, state, start);
     }
     let subject = guest.reference();
     let mut evidence = vec![
@@ -108,46 +109,53 @@ fn stopped(cx: &mut Context<'_>, guest: &Guest, state: &PveState) {
     confirm(cx, cause, guest, level, evidence, fact.as_slice());
 }
 
-/// Reports a failed start. It is confirmed only if the task or its log names the cause.
-pub(super) fn failed_start(cx: &mut Context<'_>, guest: &Guest, start: &PveTask) {
-    cx.fail("the guest's last start failed", start.failure_reason());
-    let mut evidence = task::failure_evidence(cx, start);
-    evidence.push(status(guest));
-    let id = guest.id.to_string();
+/// Reports a failed start, with the setting that its error names. Nothing checks the error, so it is
+/// not confirmed.
+pub(super) fn failed_start(cx: &mut Context<'_>, guest: &Guest, state: &PveState, start: &PveTask) {
     let reason = start.failure_reason();
+    cx.fail("the guest's last start failed", reason);
+    let mut evidence = task::failure_evidence(cx, start);
     let mut facts = vec![("reason", reason)];
-    let cause = causes::GUEST_START_FAILED;
-    if start.names_its_cause() {
-        facts.push(("error", reason));
-        let before = cx.findings.mark();
-        confirm(cx, cause, guest, confidence::CONFIRMED, evidence, &facts);
-        // A storage that is offline or full is the deeper cause.
-        if !cx.demote_if_deeper(cause, Mark::START) {
-            let failure = format!("{} failed to start", guest::name(guest));
-            error::refine(
-                cx,
-                before,
-                &PveError {
-                    topic: &start.kind,
-                    text: reason,
-                    failure,
-                },
-            );
-        }
-        return;
-    }
+    let id = guest.id.to_string();
     let volumes = guest.volumes().into_iter();
     let on_host = volumes.filter(|volume| volume.storage().is_none());
     let on_host: Vec<String> = on_host
         .map(|volume| format!("{} {}", volume.key, volume.id))
         .collect();
     let on_host = on_host.join(", ");
-    match guest.kind {
-        GuestKind::Lxc => facts.push(("container_id", &id)),
-        GuestKind::Qemu => facts.push(("vm_id", &id)),
+    match (Setting::named(guest, reason), guest.kind) {
+        (Some(setting), _) => {
+            evidence.extend(setting.evidence(guest, state));
+            facts.push(("setting", setting.key));
+            facts.extend(setting.device_directory().map(|path| ("devices", path)));
+        }
+        (None, GuestKind::Lxc) => facts.push(("container_id", &id)),
+        (None, GuestKind::Qemu) => facts.push(("vm_id", &id)),
     }
-    if !on_host.is_empty() {
-        facts.push(("host_paths", &on_host));
+    evidence.extend(setting::fails_since_boot(cx, guest, state));
+    evidence.push(status(guest));
+    let cause = causes::GUEST_START_FAILED;
+    if !start.names_its_cause() {
+        facts.extend((!on_host.is_empty()).then_some(("host_paths", &*on_host)));
+        return report(cx, None, cause, guest, confidence::STRONG, evidence, &facts);
     }
-    report(cx, None, cause, guest, confidence::STRONG, evidence, &facts);
+    let before = cx.findings.mark();
+    report(
+        cx,
+        None,
+        cause,
+        guest,
+        confidence::CONFIRMED,
+        evidence,
+        &facts,
+    );
+    // A storage that is offline or full is the deeper cause.
+    if !cx.demote_if_deeper(cause, Mark::START) {
+        let error = PveError {
+            topic: &start.kind,
+            text: reason,
+            failure: format!("{} failed to start", guest::name(guest)),
+        };
+        error::refine(cx, before, &error);
+    }
 }

@@ -22,7 +22,7 @@ pub(super) struct PveError<'a> {
 }
 
 /// Matches an error against the runbooks. A match gives its text to the finding that a rule has added
-/// since `before`, which is then no more than likely: the objects confirm only that something fails.
+/// since `before`, which is then no more than likely.
 pub(super) fn refine(cx: &mut Context<'_>, before: Mark, error: &PveError<'_>) {
     let Some(general) = cx.findings.since(before).last().cloned() else {
         return;
@@ -106,6 +106,70 @@ mod tests {
             "{steps:?}"
         );
         assert!(steps[2].contains("lvconvert --repair pve/data") && steps[2].contains("Warning"));
+    }
+
+    #[test]
+    fn the_setting_that_a_failed_start_names_is_shown_and_confirms_nothing() {
+        for (error, line) in [
+            (
+                "Device /dev/ttyUSB0 does not exist",
+                "dev1: path=/dev/ttyUSB0,gid=20",
+            ),
+            (
+                "directory '/mnt/films/new' is odd",
+                "mp0: /mnt/films,mp=/films",
+            ),
+            (
+                "no PCI device found for '0000:02:00.0'",
+                "hostpci0: 02:00,pcie=1",
+            ),
+            (
+                "bridge 'vmbr7' does not exist",
+                "net1: name=eth1,bridge=vmbr7",
+            ),
+            ("cannot activate subvol-101-disk-0", "tank has type zfspool"),
+        ] {
+            let mut guest = container("stopped");
+            guest.config.extend(
+                [
+                    ("dev0", "/dev/ttyUSB01"),
+                    ("dev1", "path=/dev/ttyUSB0,gid=20"),
+                    ("hostpci0", "02:00,pcie=1"),
+                    ("mp0", "/mnt/films,mp=/films"),
+                    ("net0", "name=eth0,bridge=vmbr0"),
+                    ("net1", "name=eth1,bridge=vmbr7"),
+                ]
+                .map(|(key, value)| (key.into(), value.into())),
+            );
+            let mut state = state(guest);
+            state.nodes[0].uptime = Some(3 * 3600);
+            state.storages = vec![PveStorage {
+                node: "pve1".into(),
+                name: "tank".into(),
+                kind: "zfspool".into(),
+                ..PveStorage::default()
+            }];
+            let start = |at: &str, status: &str| PveTask {
+                kind: "vzstart".into(),
+                about: "101".into(),
+                started: at.parse().ok(),
+                ended: at.parse().ok(),
+                status: status.into(),
+                ..PveTask::default()
+            };
+            state.tasks = vec![
+                start("2026-03-01T10:00:00Z", error),
+                start("2026-02-01T10:00:00Z", "OK"),
+            ];
+            let cause = diagnosed(state, "lxc", "101").causes.swap_remove(0);
+            let quotes = |text: &str| cause.evidence.iter().any(|item| item.quote.contains(text));
+            assert!(quotes(line) && quotes("before the last boot"), "{cause:#?}");
+            assert_eq!(cause.certainty(), "likely");
+            assert_eq!(
+                cause.fix.summary.contains("by-path"),
+                error.starts_with("Device")
+            );
+        }
     }
 
     #[test]

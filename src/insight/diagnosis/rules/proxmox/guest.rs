@@ -69,7 +69,7 @@ fn has_fault(cx: &mut Context<'_>, guest: &Guest, state: &PveState) -> bool {
         state.failed_start(guest)
     };
     if let Some(start) = start {
-        down::failed_start(cx, guest, start);
+        down::failed_start(cx, guest, state, start);
     }
     let lacks_room = root_disk(cx, guest) | memory(cx, guest);
     let has_stale_lock = lock(cx, guest, state);

@@ -134,13 +134,11 @@ fn last_backup(cx: &mut Context<'_>, state: &PveState, node: &PveNode) -> bool {
     } else {
         confidence::CONFIRMED
     };
-    let values = Comparison::differs(task::status_evidence(failed), "OK");
     let cause = causes::PVE_BACKUP_FAILED;
     let object = reference(node);
     let finding = Finding::new(cause, &object, level)
         .evidence(evidence)
-        .facts(&facts)
-        .confirmed_by(values);
+        .facts(&facts);
     cx.report(finding);
     let failure = format!("the last backup of {} failed", node.name);
     error::refine(

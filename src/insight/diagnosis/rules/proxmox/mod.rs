@@ -6,5 +6,6 @@ mod error;
 pub(crate) mod guest;
 mod hardware;
 mod host;
+mod setting;
 mod storage;
 mod task;

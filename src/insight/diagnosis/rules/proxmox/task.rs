@@ -5,7 +5,7 @@ use crate::{
     domain::{ObjectRef, PveState, PveTask, task_words},
     insight::diagnosis::{
         Evidence, causes, confidence,
-        engine::{comparison::Comparison, context::Context, findings::Finding, signal::field},
+        engine::{context::Context, findings::Finding, signal::field},
     },
 };
 
@@ -58,11 +58,10 @@ pub(super) fn examine(
             ("upid", &task.upid),
         ];
         let log = (!task.error.is_empty()).then(|| field(subject, "log", &*task.error));
-        let values = Comparison::differs(field(subject, "status", &*task.status), "OK");
         let finding = Finding::new(causes::PVE_TASK_FAILED, subject, confidence::CONFIRMED)
-            .evidence(Vec::from_iter(log))
-            .facts(&facts)
-            .confirmed_by(values);
+            .evidence(log)
+            .evidence([field(subject, "status", &*task.status)])
+            .facts(&facts);
         cx.report(finding);
         let error = PveError {
             topic: &task.kind,

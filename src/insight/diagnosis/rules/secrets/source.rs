@@ -232,12 +232,11 @@ pub(super) fn examine(cx: &mut Context<'_>, source: &Custom) -> Option<bool> {
     let before = cx.findings.mark();
     cx.match_runbooks(&failure.signal.clone().with("error", failure.reason()));
     if !is_store {
-        let values = Comparison::failing(&status.evidence(), ready);
         let cause = causes::CERTIFICATE_ISSUER_NOT_READY;
         let facts = [("message", &*ready.message)];
         let finding = Finding::new(cause, &reference, confidence::CONFIRMED)
-            .facts(&facts)
-            .confirmed_by(values);
+            .evidence([status.evidence()])
+            .facts(&facts);
         cx.report(finding);
         cx.demote_if_deeper(cause, before);
     } else if provider::is_unreachable(&failure) {
