@@ -362,6 +362,8 @@ pub struct Security {
     pub run_as_non_root: Option<bool>,
     /// Group of mounted volumes (pods only).
     pub fs_group: Option<i64>,
+    /// `fsGroupChangePolicy: OnRootMismatch` (pods only).
+    pub skips_matching_root: bool,
     /// Privileged mode (containers only).
     pub privileged: Option<bool>,
     /// `allowPrivilegeEscalation` (containers only).

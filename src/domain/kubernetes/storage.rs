@@ -235,6 +235,8 @@ pub struct CsiDriver {
     pub attach_required: bool,
     /// Publishes CSIStorageCapacity.
     pub storage_capacity: bool,
+    /// Which volumes get a pod's `fsGroup`; empty means the default.
+    pub fs_group_policy: Text,
 }
 
 impl HasMeta for CsiDriver {

@@ -2,6 +2,7 @@
 
 pub(crate) mod backup;
 pub(crate) mod expansion;
+pub(crate) mod fs_group;
 pub(crate) mod guard;
 pub(crate) mod keeping;
 pub(crate) mod operators;

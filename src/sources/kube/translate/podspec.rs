@@ -256,6 +256,7 @@ impl Translator {
             run_as_group: wire.run_as_group,
             run_as_non_root: wire.run_as_non_root,
             fs_group: None,
+            skips_matching_root: false,
             privileged: wire.privileged,
             escalation: wire.allow_privilege_escalation,
             read_only_root: wire.read_only_root_filesystem,
@@ -275,6 +276,7 @@ impl Translator {
             run_as_group: wire.run_as_group,
             run_as_non_root: wire.run_as_non_root,
             fs_group: wire.fs_group,
+            skips_matching_root: wire.fs_group_change_policy == "OnRootMismatch",
             seccomp: self.text(
                 wire.seccomp_profile
                     .as_ref()

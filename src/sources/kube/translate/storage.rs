@@ -30,6 +30,7 @@ impl Translator {
             meta: self.meta(wire.metadata),
             attach_required: spec.attach_required.unwrap_or(true),
             storage_capacity: spec.storage_capacity,
+            fs_group_policy: self.text(&spec.fs_group_policy),
         }
     }
 

@@ -294,6 +294,8 @@ messages! {
         "runAsNonRoot" => run_as_non_root: Option<bool>,
         #[prost(int64, optional, tag = "5")]
         "fsGroup" => fs_group: Option<i64>,
+        #[prost(string, tag = "9")]
+        "fsGroupChangePolicy" => fs_group_change_policy: String,
         #[prost(int64, repeated, packed = "false", tag = "4")]
         "supplementalGroups" => supplemental_groups: Vec<i64>,
         #[prost(message, optional, tag = "10")]

@@ -34,6 +34,8 @@ messages! {
         "attachRequired" => attach_required: Option<bool>,
         #[prost(bool, tag = "4")]
         "storageCapacity" => storage_capacity: bool,
+        #[prost(string, tag = "5")]
+        "fsGroupPolicy" => fs_group_policy: String,
     }
 
     struct CSINode {

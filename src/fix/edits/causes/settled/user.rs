@@ -1,7 +1,7 @@
 //! Sets the user of a container, and the group of its volumes.
 
 use super::{Case, Remedy, files::Mounted};
-use crate::{domain::Backend, fix::edits::target::set};
+use crate::{fix::edits::target::set, insight::volumes::fs_group::applies_to_pvc};
 
 /// The UID that most images for a user other than root have.
 const USUAL_UID: i64 = 1000;
@@ -50,10 +50,10 @@ pub(super) fn fs_group(case: &Case<'_>) -> Option<Vec<Remedy>> {
         .claims
         .find(&case.target.object.key.namespace, name)?;
     let pv = case.inventory.volumes.find("", &pvc.volume)?;
-    // By default, the kubelet changes no owner on these.
-    let is_ignored = pv.backend.nfs().is_some()
-        || matches!(pv.backend, Backend::HostPath(_))
-        || pvc.modes.iter().any(|mode| mode.ends_with("Many"));
+    // By default, the kubelet changes no owner on a shared volume.
+    let is_shared =
+        pv.backend.nfs().is_some() || pvc.modes.iter().any(|mode| mode.ends_with("Many"));
+    let is_ignored = applies_to_pvc(case.inventory, pvc).map_or(is_shared, |applies| !applies);
     // A group does not make the container the owner.
     let needs_owner = case.cause.evidence.iter().any(|evidence| {
         ["chown", "chmod", "ownership", "permissions of"]
