@@ -13,6 +13,7 @@ use crate::{
     insight::{
         Level,
         diagnosis::{Cause, Diagnosis, Evidence, causes, confidence, same_unpack},
+        graph::Graph,
         health::{
             pve_health::{self, HostFault},
             runs,
@@ -196,12 +197,17 @@ impl<'a> IncidentBuilder<'a> {
     pub(super) fn finish(self) -> Vec<Incident> {
         let mut groups: Vec<Group> = self.groups.into_values().collect();
         // an object's most certain cause absorbs the others, so it must come first
-        groups.compact_sort_by(|a, b| rank(&b.incident).total_cmp(&rank(&a.incident)));
+        groups.compact_sort_by(|a, b| {
+            let is_service = |group: &Group| group.incident.root.kind == "Service";
+            let by_rank = rank(&b.incident).total_cmp(&rank(&a.incident));
+            by_rank.then(is_service(a).cmp(&is_service(b)))
+        });
         let mut merged: Vec<Group> = Vec::new();
         let mut explained: FxHashMap<ObjectRef, usize> = FxHashMap::default();
         let mut by_site: FxHashMap<ObjectRef, usize> = FxHashMap::default();
         let mut by_namespace: FxHashMap<Text, usize> = FxHashMap::default();
         let mut by_whole: FxHashMap<ObjectRef, usize> = FxHashMap::default();
+        let graph = Graph::new(self.inventory);
         for group in groups {
             let incident = &group.incident;
             let parts = std::iter::once(&incident.subject).chain(&group.affected);
@@ -238,6 +244,10 @@ impl<'a> IncidentBuilder<'a> {
                 objects
                     .filter_map(|object| explained.get(object).copied())
                     .find(is_other)
+            });
+            let parent = parent.or_else(|| {
+                let pods = pods_of_unexplained_service(self.inventory, &graph, incident);
+                pods.iter().find_map(|pod| explained.get(pod).copied())
             });
             let parent = parent.or_else(|| {
                 if wholes.len() != 1 {
@@ -366,6 +376,24 @@ fn leads_to(inventory: &Inventory, cause: &Cause) -> Vec<ObjectRef> {
             .collect(),
         _ => same_unpack(inventory, &cause.object),
     }
+}
+
+/// Returns the pods and the workloads behind a Service for which no cause of its own was found.
+fn pods_of_unexplained_service(
+    inventory: &Inventory,
+    graph: &Graph<'_>,
+    incident: &Incident,
+) -> Vec<ObjectRef> {
+    if incident.root.kind != "Service" || !only_quotes(incident) {
+        return Vec::new();
+    }
+    let pods = graph.pods_behind(&incident.root.key);
+    let pods = pods
+        .iter()
+        .filter(|pod| !pod.is_ready())
+        .map(|pod| pod.reference());
+    pods.flat_map(|pod| [inventory.workload_of(&pod), pod])
+        .collect()
 }
 
 /// Moves an incident ahead of a less certain one whose diagnosis suspects its root.

@@ -37,14 +37,20 @@ impl Mounted<'_> {
 
     /// Names the volume by what is behind it, as in `PVC data`.
     pub(crate) fn describe(&self) -> String {
-        match self.source {
-            VolumeSource::Claim { name, .. } => format!("PVC {name}"),
-            VolumeSource::ConfigMap(reference) => format!("ConfigMap {}", reference.name),
-            VolumeSource::Secret(reference) => format!("Secret {}", reference.name),
-            VolumeSource::EmptyDir { .. } => format!("emptyDir {}", self.mount.volume),
-            VolumeSource::HostPath(path, _) => format!("hostPath {path}"),
-            _ => format!("volume {}", self.mount.volume),
-        }
+        describe_source(&self.mount.volume, self.source)
+    }
+}
+
+/// Names a volume by what is behind it, as in `PVC data`.
+pub(crate) fn describe_source(volume: &str, source: &VolumeSource) -> String {
+    match source {
+        VolumeSource::Claim { name, .. } => format!("PVC {name}"),
+        VolumeSource::ConfigMap(reference) => format!("ConfigMap {}", reference.name),
+        VolumeSource::Secret(reference) => format!("Secret {}", reference.name),
+        VolumeSource::EmptyDir { .. } => format!("emptyDir {volume}"),
+        VolumeSource::HostPath(path, _) => format!("hostPath {path}"),
+        VolumeSource::Nfs(server, path) => format!("NFS {server}:{path}"),
+        _ => format!("volume {volume}"),
     }
 }
 

@@ -10,6 +10,7 @@ pub(crate) mod recent_crash;
 pub(crate) mod recurring_errors;
 pub(crate) mod restart;
 pub(crate) mod throttling;
+mod waiting;
 
 use crate::{
     domain::{Container, ContainerState, ContainerStatus, Key, Kind, Lookup, Pod, VolumeSource},
@@ -83,8 +84,14 @@ pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod) -> bool {
     if stage == Stage::Starting && !cx.findings.has_since(before) {
         fallback::pod(cx, pod);
     }
+    let is_explained = cx.findings.has_since(before);
+    match stage {
+        Stage::Starting if !is_explained => waiting::stage(cx, pod),
+        Stage::Running if !is_explained => waiting::readiness_gate(cx, pod),
+        _ => {}
+    }
     stage != Stage::Starting
-        || cx.findings.has_since(before)
+        || is_explained
         || cx.events("Pod", pod).iter().any(|event| event.warning)
         || pod
             .meta
@@ -141,6 +148,7 @@ fn starting(cx: &mut Context<'_>, pod: &Pod) {
         }
     }
     restore::waiting_pod(cx, pod);
+    waiting::pvc_in_two_volumes(cx, pod);
 }
 
 fn running(cx: &mut Context<'_>, pod: &Pod) {

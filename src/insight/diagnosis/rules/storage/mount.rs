@@ -2,15 +2,14 @@
 
 use super::{driver_log::Request, node_plugin, pv_spec};
 use crate::{
-    domain::{Claim, Conditions, Event, ObjectRef, Pod, Volume, VolumeSource},
+    domain::{Claim, Event, ObjectRef, Pod, Volume},
     insight::diagnosis::{
         Evidence, causes, confidence,
         engine::{
-            comparison::Comparison,
             context::Context,
             events::volume_in,
             findings::{Finding, Mark, Remark},
-            signal::{Signal, field},
+            signal::Signal,
         },
         logs::{
             csi::{self, Operation},
@@ -38,9 +37,7 @@ pub(super) fn examine(cx: &mut Context<'_>, pod: &Pod, claim: &Claim, volume: &V
     if !cx.has_root_cause(confidence::SUPPORTED) && pv_spec::shared_handle(cx, volume, Some(pod)) {
         return;
     }
-    let Some(failure) = failure else {
-        return in_two_volumes(cx, pod, claim);
-    };
+    let Some(failure) = failure else { return };
     let quote = Signal::event(failure).evidence();
     pv_spec::examine(cx, volume, &quote);
     let Some((driver, node)) = driver_of(volume).zip(pod.node.as_deref()) else {
@@ -53,39 +50,6 @@ pub(super) fn examine(cx: &mut Context<'_>, pod: &Pod, claim: &Claim, volume: &V
         .errors(cx, plugin.as_slice());
     errors.weigh(cx, Some(&failure.message), Mark::START);
     report_unexplained(cx, pod, Some(failure), errors.quotes());
-}
-
-/// Reports a PVC that two volumes of a waiting pod name.
-fn in_two_volumes(cx: &mut Context<'_>, pod: &Pod, claim: &Claim) {
-    let name = claim.meta.name();
-    let mut volumes = pod.spec.volumes.iter().filter(
-        |volume| matches!(&volume.source, VolumeSource::Claim { name: own, .. } if own == name),
-    );
-    let (Some(first), Some(second)) = (volumes.next(), volumes.next()) else {
-        return;
-    };
-    let has_sandbox = pod.conditions.as_slice().holds("PodReadyToStartContainers");
-    if has_sandbox || cx.has_root_cause(confidence::SUPPORTED) {
-        return;
-    }
-    let object = pod.reference();
-    let [one, other] = [first, second].map(|volume| {
-        let path = format!(
-            "spec.volumes[{}].persistentVolumeClaim.claimName",
-            volume.name
-        );
-        field(&object, &path, &**name)
-    });
-    let facts = [
-        ("claim", &**name),
-        ("first", &first.name),
-        ("second", &second.name),
-    ];
-    let finding = Finding::new(causes::PVC_IN_TWO_VOLUMES, &object, confidence::CONFIRMED)
-        .evidence([one.clone(), other.clone()])
-        .facts(&facts)
-        .confirmed_by(Comparison::between(one, other));
-    cx.report(finding);
 }
 
 /// Quotes the driver's `errors` for the causes that a pod's `failure` has given, or reports them if
