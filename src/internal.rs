@@ -65,8 +65,8 @@ pub mod insight {
 
     pub mod diagnosis {
         pub use crate::insight::diagnosis::{
-            Cause, Check, CheckResult, Diagnosis, DiagnosisInput, LOG_TOPICS, Origin, Runbooks,
-            bundled_runbooks, diagnose, parse_runbooks,
+            Cause, Check, CheckResult, Diagnosis, DiagnosisInput, LOG_TOPICS, LogContext, Origin,
+            Runbooks, bundled_runbooks, diagnose, parse_runbooks,
         };
     }
 

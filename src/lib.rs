@@ -73,7 +73,9 @@ pub use cluster::{Cluster, Error};
 pub use config::ProfileError;
 pub use domain::{Key, LogKey, ObjectRef, Shared};
 pub use insight::{
-    diagnosis::{Cause, Check, CheckResult, Diagnosis, Evidence, Fix, Origin, RunbookError, Via},
+    diagnosis::{
+        Cause, Check, CheckResult, Diagnosis, Evidence, Fix, LogContext, Origin, RunbookError, Via,
+    },
     incidents::{Consequence, Incident, Severity},
 };
 pub use sources::{dump::DumpError, kube::ConnectError};

@@ -2,10 +2,11 @@
 
 use crate::{
     insight::{
-        diagnosis::{CheckResult, Conclusion, Diagnosis, confidence},
+        diagnosis::{CheckResult, Conclusion, Diagnosis, Evidence, confidence},
         stage_line,
     },
     inventory::Inventory,
+    text::clean,
 };
 
 pub(crate) fn mark(result: CheckResult) -> &'static str {
@@ -26,16 +27,27 @@ pub(crate) fn prefix(diagnosis: &Diagnosis, index: usize) -> String {
     }
 }
 
+/// Formats a piece of evidence. In a block of log lines, `>` marks the quote.
+fn quote(evidence: &Evidence) -> String {
+    let source = format!("   │ {}{}:", evidence.side(), clean(&evidence.reference));
+    let Some(block) = evidence.block() else {
+        return format!("{source} \"{}\"\n", clean(&evidence.quote));
+    };
+    block.fold(source + "\n", |out, (line, is_quoted)| {
+        let mark = if is_quoted { '>' } else { ' ' };
+        format!("{out}   │ {mark} {}\n", clean(line))
+    })
+}
+
 /// Formats a diagnosis as plain text.
 pub(crate) fn text(
     diagnosis: &Conclusion,
     inventory: &Inventory,
     fix_hint: Option<&str>,
 ) -> String {
-    let clean = crate::text::clean;
     let mut out = format!(
         "{}  {}\n",
-        crate::text::clean(&diagnosis.subject.short()),
+        clean(&diagnosis.subject.short()),
         clean(&diagnosis.state)
     );
     if let Some(verdict) = diagnosis.verdict(inventory) {
@@ -52,24 +64,14 @@ pub(crate) fn text(
             clean(&cause.title),
             cause.label()
         ));
-        out.push_str(&format!(
-            "   fix at {}\n",
-            crate::text::clean(&cause.object.short())
-        ));
+        out.push_str(&format!("   fix at {}\n", clean(&cause.object.short())));
         // Where the cause is in doubt, the reader needs the facts.
         let quotes = match index {
             0 if cause.confidence < confidence::STRONG => 14,
             0 => 6,
             _ => 2,
         };
-        for evidence in cause.evidence.iter().take(quotes) {
-            out.push_str(&format!(
-                "   │ {}{}: \"{}\"\n",
-                evidence.side(),
-                clean(&evidence.reference),
-                clean(&evidence.quote)
-            ));
-        }
+        out.extend(cause.evidence_in_blocks().take(quotes).map(quote));
         if index == 0 {
             out.push_str(&format!("   why: {}\n", clean(&cause.why)));
             for step in &cause.fix.steps {

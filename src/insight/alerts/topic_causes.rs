@@ -117,11 +117,11 @@ pub(super) const CERTIFICATE: &[&str] = &[
     causes::IMAGE_REGISTRY_TLS,
     causes::KUBELET_SERVING_CERT_MISSING,
     causes::METRICS_SERVER_KUBELET_TLS,
+    causes::MODE_TOO_OPEN,
     causes::ROUTE_TLS_INVALID,
     causes::TLS_NAME_MISMATCH,
     causes::TLS_TO_PLAIN_PORT,
     causes::TLS_UNTRUSTED_CA,
-    causes::TRAEFIK_ACME_FILE_MODE,
 ];
 
 /// Causes that can explain an alert about a backup.

@@ -144,6 +144,7 @@ fn evidence(cause: &Cause, place: Option<&(String, usize)>, quote: &str) -> Evid
         reference: format!("Git {}", describe(place)),
         quote: Masked::message(quote).to_string(),
         supports: true,
+        context: None,
         telling: None,
         object: cause.object.clone(),
         log: None,

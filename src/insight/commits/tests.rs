@@ -42,6 +42,7 @@ fn failure(inventory: &Inventory) -> Failure {
         reference: String::new(),
         quote: "cannot weave satin".into(),
         supports: true,
+        context: None,
         telling: None,
         object: object.clone(),
         log: None,

@@ -54,6 +54,7 @@ pub(crate) use engine::{
 pub use input::DiagnosisInput;
 pub(crate) use logs::{
     catalog::Catalog as TemplateCatalog,
+    error_text::has_word,
     excerpt::excerpt,
     gist::gist,
     line::{Role, level, role},
@@ -77,7 +78,7 @@ pub use runbook::{LOG_TOPICS, Runbooks};
 pub(crate) use spec::addresses;
 pub(crate) use spec::ports::{is_auxiliary as is_auxiliary_port, target as target_port};
 pub(crate) use types::reference as serialize_reference;
-pub use types::{Cause, Check, CheckResult, Diagnosis, Evidence, Fix, Origin, Via};
+pub use types::{Cause, Check, CheckResult, Diagnosis, Evidence, Fix, LogContext, Origin, Via};
 
 /// Looks up the subject. Falls back from a VM to its instance, and vice versa.
 fn find(inventory: &Inventory, subject: &ObjectRef) -> Option<Object> {

@@ -79,6 +79,9 @@ pub struct Evidence {
     pub quote: String,
     /// Whether it supports the cause. If false, it is counter-evidence.
     pub supports: bool,
+    /// The lines of its log around the quote. At most one quote of a cause has them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub context: Option<Box<LogContext>>,
     /// The matching phrase in the quote, as byte positions.
     #[serde(skip)]
     pub telling: Option<(usize, usize)>,
@@ -90,7 +93,25 @@ pub struct Evidence {
     pub log: Option<LogKey>,
 }
 
+/// The lines on either side of a quote from a log. Sanitize them before display.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct LogContext {
+    /// The lines above the quote.
+    pub before: Vec<String>,
+    /// The lines below it.
+    pub after: Vec<String>,
+}
+
 impl Evidence {
+    /// Returns the lines of a quote that has a context, each with whether it is part of the quote.
+    pub(crate) fn block(&self) -> Option<impl Iterator<Item = (&str, bool)>> {
+        let LogContext { before, after } = self.context.as_deref()?;
+        let [before, after] =
+            [before, after].map(|lines| lines.iter().map(|line| (&**line, false)));
+        let own = self.quote.lines().map(|line| (line, true));
+        Some(before.chain(own).chain(after))
+    }
+
     /// Returns the prefix to display, so that counter-evidence is never mistaken for supporting
     /// evidence.
     pub const fn side(&self) -> &'static str {
@@ -176,6 +197,20 @@ impl Check {
 }
 
 impl Cause {
+    /// Returns the evidence without the log lines that the context of another quote shows.
+    pub(crate) fn evidence_in_blocks(&self) -> impl Iterator<Item = &Evidence> {
+        let block = self.evidence.iter().find(|item| item.context.is_some());
+        self.evidence.iter().filter(move |item| {
+            let is_beside = |block: &Evidence| {
+                let mut lines = block.block().into_iter().flatten();
+                block.object == item.object
+                    && lines
+                        .any(|(line, is_own)| !is_own && item.quote.lines().next() == Some(line))
+            };
+            item.log.is_none() || item.context.is_some() || !block.is_some_and(is_beside)
+        })
+    }
+
     /// Returns the text used to search past records for this cause: its id, title, object and first
     /// evidence.
     pub fn telling(&self) -> String {

@@ -3,7 +3,7 @@
 use ratatui::{style::Modifier, text::Line};
 
 use super::{
-    evidence::{deciding, fix, paragraph, quoted, suspect_lines},
+    evidence::{deciding, fix, in_block, paragraph, quoted, suspect_lines},
     rescue::Rescue,
     state::Guide,
     steps,
@@ -78,10 +78,6 @@ impl CausePane<'_> {
             let bold = theme.text().add_modifier(Modifier::BOLD);
             title = paragraph(&self.app.localize(&cause.title), bold, width);
         }
-        let quotes: Vec<Vec<Line<'static>>> = deciding(cause)
-            .into_iter()
-            .map(|evidence| quoted(theme, evidence, &guide.subject, room, quote_lines))
-            .collect();
         let suspect = guide.suspect.as_ref();
         let suspect = suspect.map_or_else(Vec::new, |suspect| {
             suspect_lines(theme, suspect, room, quote_lines)
@@ -108,27 +104,55 @@ impl CausePane<'_> {
             let key = self.app.keys.key(Act::Fix);
             *heading = rule(theme, &format!("Press {key} to {label}"), width);
         }
-        let down_to_fix = |count: usize| {
-            let evidence = [quotes[..count].concat(), suspect.clone()].concat();
+        let down_to_fix = |quotes: &[Vec<Line<'static>>]| {
+            let evidence = [quotes.concat(), suspect.clone()].concat();
             let evidence = self.section("Evidence", evidence);
             self.joined(vec![title.clone(), evidence, steps.clone()])
         };
-        let most = quotes.len().min(MAX_EVIDENCE);
-        let mut counts = (1..=most).rev();
         // The step that enter runs is on the screen too.
         let below = if steps::has_fix(self.app, guide) || cause.fix.via == Via::Git {
             0
         } else {
             verify.len().min(3)
         };
-        let fitting = counts.find(|count| down_to_fix(*count).len() + below <= self.height);
+        let fits = |quotes: &[Vec<Line<'static>>]| down_to_fix(quotes).len() + below <= self.height;
+        let mut quotes = self.blocks(quote_lines);
+        if !fits(&quotes[..quotes.len().min(1)]) {
+            quotes = self.quotes_then_block(quote_lines);
+        }
+        let most = quotes.len().min(MAX_EVIDENCE);
+        let fitting = (1..=most).rev().find(|count| fits(&quotes[..*count]));
         let count = fitting.unwrap_or(most.min(1));
         self.joined(vec![
-            down_to_fix(count),
+            down_to_fix(&quotes[..count]),
             verify,
             self.section("Why", paragraph(&cause.why, theme.dim(), width)),
             self.section("More evidence", quotes[count..].concat()),
         ])
+    }
+
+    /// Renders the evidence, with the lines of a log as one block.
+    fn blocks(&self, max_lines: usize) -> Vec<Vec<Line<'static>>> {
+        let shown = Vec::from_iter(self.cause.evidence_in_blocks());
+        let evidence = deciding(self.cause).into_iter();
+        let evidence = evidence.filter(|item| shown.contains(item));
+        let room = self.width.saturating_sub(3);
+        let block = |item| in_block(&self.app.theme, item, &self.guide.subject, room, max_lines);
+        evidence.map(block).collect()
+    }
+
+    /// Renders each quote alone, and the block of log lines last.
+    fn quotes_then_block(&self, max_lines: usize) -> Vec<Vec<Line<'static>>> {
+        let theme = &self.app.theme;
+        let subject = &self.guide.subject;
+        let room = self.width.saturating_sub(3);
+        let evidence = deciding(self.cause);
+        let blocks = evidence.iter().filter(|item| item.context.is_some());
+        let quotes = evidence.iter();
+        quotes
+            .map(|item| quoted(theme, item, subject, room, max_lines))
+            .chain(blocks.map(|item| in_block(theme, item, subject, room, max_lines)))
+            .collect()
     }
 
     /// Puts a heading above lines, if there are any.

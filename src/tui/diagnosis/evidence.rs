@@ -107,6 +107,28 @@ pub(super) fn quoted(
     lines
 }
 
+/// Like [`quoted`], with the lines of its log on either side of a quote that has them.
+pub(super) fn in_block(
+    theme: &Theme,
+    evidence: &Evidence,
+    subject: &ObjectRef,
+    room: usize,
+    max_lines: usize,
+) -> Vec<Line<'static>> {
+    let mut lines = quoted(theme, evidence, subject, room, max_lines);
+    let Some(context) = &evidence.context else {
+        return lines;
+    };
+    let beside = |text: &String| {
+        let rows = wrap_within(&clean(text), room.saturating_sub(2), max_lines);
+        let rows = rows.into_iter();
+        rows.map(|row| Line::styled(format!(" ┆ {row}"), theme.dim()))
+    };
+    lines.splice(1..1, context.before.iter().flat_map(beside));
+    lines.extend(context.after.iter().flat_map(beside));
+    lines
+}
+
 /// Describes the source of a piece of evidence in at most `room` cells. The field path is shortened
 /// before the object name, and keeps its end, which is the most informative part. The `subject` is not
 /// named, because the headline does that.
@@ -318,6 +340,7 @@ mod tests {
             reference: "log a/b c".into(),
             quote: quote.into(),
             supports: true,
+            context: None,
             telling: Some((from, from + phrase.len())),
             object: ObjectRef::new("Pod", "a", "b"),
             log: None,

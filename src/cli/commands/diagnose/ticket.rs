@@ -47,9 +47,13 @@ pub(super) fn diagnosis(diagnosis: &Diagnosis, inventory: &Inventory) -> String 
             text(&cause.label()),
             code(&cause.object.short())
         );
-        for evidence in cause.evidence.iter().take(MAX_EVIDENCE) {
+        for evidence in cause.evidence_in_blocks().take(MAX_EVIDENCE) {
             let source = format!("{}{}", evidence.side(), evidence.reference);
-            let _ = writeln!(out, "- {}: {}", text(&source), code(&evidence.quote));
+            let quote = match evidence.block() {
+                Some(lines) => format!("\n\n{}", block("", lines.map(|(line, _)| line))),
+                None => format!(" {}", code(&evidence.quote)),
+            };
+            let _ = writeln!(out, "- {}:{quote}", text(&source));
         }
         let _ = writeln!(out, "\n{}\n", text(&cause.why));
         for (index, step) in cause.fix.steps.iter().enumerate() {

@@ -7,11 +7,13 @@ mod client;
 mod counter_evidence;
 mod evidence_chain;
 mod kept;
+mod log_context;
 pub(super) mod mask;
 mod outdated;
 mod own_error;
 mod place;
 mod rank;
+mod remedy;
 mod render;
 mod route;
 mod scc;
@@ -57,6 +59,7 @@ pub(super) fn settle(cx: &mut Context<'_>, fault: bool) -> Vec<Finding> {
     let mut findings = rank::merged(placed.collect());
     for finding in &mut findings {
         counter_evidence::weigh(cx, finding);
+        remedy::weigh(cx, finding);
     }
     let mut findings = rank::ranked(cx.inventory(), findings);
     for finding in &mut findings {
@@ -100,6 +103,8 @@ pub(super) fn describe(
         advice::quote_named_fields(cx.inventory(), first);
         evidence_chain::complete(cx, subject, first);
         scc::abridge(&mut first.evidence);
+        remedy::add_step(cx, finding, first);
+        log_context::add(cx, finding, first);
     }
     causes
 }

@@ -154,6 +154,7 @@ impl Signal {
             reference: self.reference.clone(),
             quote: format!("{}{}", self.text, self.rest),
             supports: true,
+            context: None,
             telling: None,
             object: self.object.clone(),
             log: self.log.clone(),

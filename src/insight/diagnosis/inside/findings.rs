@@ -184,6 +184,7 @@ impl<'a> Assessment<'a> {
             reference: format!("inside {} {container}", pod.meta.key),
             quote: quote.into(),
             supports: true,
+            context: None,
             telling: None,
             object: pod.reference(),
             log: None,

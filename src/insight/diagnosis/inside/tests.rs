@@ -52,6 +52,7 @@ fn diagnosis(runbook: &str, line: &str) -> Diagnosis {
         reference: "log shop/web app".into(),
         quote: line.into(),
         supports: true,
+        context: None,
         telling: None,
         object: subject.clone(),
         log: Some(LogKey::of(&subject.key, &"app".into(), false)),

@@ -12,7 +12,11 @@ use crate::{
             clock::Stamp,
             csi::{self, VolumeError},
             echo,
-            fatal::{self, work},
+            fatal::{
+                self,
+                block::{Block, SHORT_LOG},
+                work,
+            },
             formats,
             line::{self, Role},
             lines::{self, Line, Log, Shape},
@@ -102,6 +106,8 @@ pub(crate) struct Digest {
     pub volume_errors: Vec<VolumeError>,
     /// The error that ended the program, if any.
     pub fatal: Option<Entry>,
+    /// The lines around that error, or else around the last one near the end.
+    pub block: Block,
     /// The last INFO line about a failed connection. It is not evidence, but it may name a
     /// dependency.
     pub retry: Option<Entry>,
@@ -149,6 +155,8 @@ impl Digest {
             .chain(&mut self.announcements)
             .chain(&mut self.usage)
             .chain(&mut self.tail)
+            .chain(&mut self.block.lines)
+            .chain(&mut self.block.trace)
     }
 
     fn read(text: &str, times: &[Moment], runbooks: &Runbooks) -> Self {
@@ -159,7 +167,9 @@ impl Digest {
         };
         let texts = |lines: &[Line<'_>]| lines.iter().map(|line| line.text.to_owned()).collect();
         let count = log.lines.len();
-        let (fatal, outlived) = reader.ending();
+        let (ending, outlived) = reader.ending();
+        let fatal = ending.clone().map(|lines| reader.entry(lines));
+        let block = Block::of(&log, ending.or_else(|| reader.last_error()));
         let mut entries = reader.entries();
         for entry in &mut entries {
             entry.is_outlived = entry.distance >= outlived
@@ -195,6 +205,7 @@ impl Digest {
             repeated,
             volume_errors: csi::volume_errors(&log),
             fatal,
+            block,
             retry: reader.retry(),
             listening,
             listening_since: announced.and_then(|at| log.time(at)),
@@ -306,8 +317,8 @@ impl Reader<'_> {
         found.into_iter().map(with_entry).collect()
     }
 
-    /// Returns the fatal error, and the distance from the end at which the outlived lines begin.
-    fn ending(&self) -> (Option<Entry>, usize) {
+    /// Returns the lines of the fatal error, and the distance from the end at which the outlived lines begin.
+    fn ending(&self) -> (Option<Range<usize>>, usize) {
         let from = self.log.lines.len().saturating_sub(FATAL_LINES);
         let lines = self.log.lines[from..].iter();
         let lines: Vec<_> = lines.map(|line| (line.text, line.role)).collect();
@@ -321,8 +332,14 @@ impl Reader<'_> {
             0 => usize::MAX,
             _ => self.log.length - self.log.lines[from + outlived].ordinal,
         };
-        let fatal = found.map(|found| self.entry(from + found.start..from + found.end));
+        let fatal = found.map(|found| from + found.start..from + found.end);
         (fatal, distance)
+    }
+
+    fn last_error(&self) -> Option<Range<usize>> {
+        let mut last = self.log.lines.iter().enumerate().rev().take(SHORT_LOG);
+        let (at, _) = last.find(|(_, line)| line.role > Role::Info && self.is_error(line))?;
+        Some(at..at + 1)
     }
 
     fn retry(&self) -> Option<Entry> {

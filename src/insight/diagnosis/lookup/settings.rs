@@ -31,6 +31,8 @@ use crate::{
 
 /// Lines of a mounted file beyond this many are data, not configuration.
 const MAX_LINES: usize = 2000;
+/// A longer value is not filled in, so that variables that repeat each other cannot fill the memory.
+const MAX_PART_BYTES: usize = 512;
 /// Name endings of variables that hold a bare host.
 const HOST_ENDINGS: [&str; 6] = ["HOST", "HOSTNAME", "ADDR", "ADDRESS", "SERVER", "BROKER"];
 const SCRIPT_ENDINGS: [&str; 7] = [".sh", ".py", ".js", ".rb", ".php", ".pl", ".lua"];
@@ -55,6 +57,8 @@ pub(crate) struct Setting {
     pub source: Source,
     /// The value or the line, with secrets masked. `None` if it was not read, or is in a Secret.
     pub text: Option<String>,
+    /// The text with the values of the variables that it refers to, if it refers to any.
+    expanded: Option<String>,
     /// Whether it is program code, which also contains the messages that the program prints.
     pub is_code: bool,
     pod: ObjectRef,
@@ -64,6 +68,11 @@ pub(crate) struct Setting {
 impl Setting {
     pub(crate) fn text(&self) -> &str {
         self.text.as_deref().unwrap_or_default()
+    }
+
+    /// Returns the text as the program gets it, as far as that is known.
+    pub(crate) fn value(&self) -> &str {
+        self.expanded.as_deref().unwrap_or(self.text())
     }
 
     pub(crate) fn variable(&self) -> Option<&str> {
@@ -230,6 +239,7 @@ impl<'a> Settings<'a> {
         let setting = |source, text, is_code| Setting {
             source,
             text,
+            expanded: None,
             is_code,
             pod: pod.reference(),
             container: container.name.clone(),
@@ -266,7 +276,44 @@ impl<'a> Settings<'a> {
                 .push(setting(Source::Command, Some(line.into()), has_script));
         }
         settings.all.compact_sort_by_key(|setting| setting.is_code);
+        settings.expand();
         settings
+    }
+
+    /// Fills in the references to variables. A variable can only refer to those before it.
+    fn expand(&mut self) {
+        for at in 0..self.all.len() {
+            let (earlier, rest) = self.all.split_at_mut(at);
+            let setting = &mut rest[0];
+            if setting.is_code {
+                break;
+            }
+            let mut expanded: Option<String> = None;
+            for (name, written) in references(setting.text()) {
+                let mut variables = earlier.iter().take_while(|own| own.variable().is_some());
+                let part = variables.find(|own| own.variable() == Some(name) && own.text.is_some());
+                if let Some(part) = part.filter(|part| part.value().len() <= MAX_PART_BYTES) {
+                    let text = expanded.as_deref().unwrap_or(setting.text());
+                    expanded = Some(text.replacen(&written, part.value(), 1));
+                }
+            }
+            setting.expanded = expanded;
+        }
+    }
+
+    /// Returns the variables that a setting refers to, and those that they refer to.
+    pub(crate) fn parts_of<'s>(&'s self, setting: &'s Setting) -> Vec<&'s Setting> {
+        let mut found = vec![setting];
+        let mut next = 0;
+        while let Some(&whole) = found.get(next) {
+            for part in references(whole.text()).filter_map(|(name, _)| self.variable(name)) {
+                if found.iter().all(|known| known.source != part.source) {
+                    found.push(part);
+                }
+            }
+            next += 1;
+        }
+        found.split_off(1)
     }
 
     /// Returns the variables of a container. A later one replaces an earlier one of its name.
@@ -332,7 +379,7 @@ impl<'a> Settings<'a> {
     /// Returns the settings that contain a word or phrase.
     pub(crate) fn containing(&self, word: &str) -> impl Iterator<Item = &Setting> {
         self.iter()
-            .filter(move |setting| has_word(setting.text(), word))
+            .filter(move |setting| has_word(setting.value(), word))
     }
 
     /// Returns the lines of a mounted file, each with its number.
@@ -429,6 +476,23 @@ fn masked(cx: &Context<'_>, name: &Text, text: &str) -> String {
     };
     let key = (name.clone(), text.to_owned());
     String::clone(&cx.memo.masked.get(cx.inventory(), key, mask))
+}
+
+/// Returns the references to variables in a text: each name, and how it is written.
+pub(crate) fn references(text: &str) -> impl Iterator<Item = (&str, String)> {
+    text.split('$').skip(1).filter_map(|rest| {
+        let is_name = |c: char| c.is_ascii_alphanumeric() || c == '_';
+        let name = rest
+            .trim_start_matches(['(', '{'])
+            .split(|c| !is_name(c))
+            .next()?;
+        let written = match rest.chars().next()? {
+            '(' => format!("$({name})"),
+            '{' => format!("${{{name}}}"),
+            _ => format!("${name}"),
+        };
+        (name.len() > 1).then_some((name, written))
+    })
 }
 
 /// Returns the words of a container's `command` and `args`.

@@ -68,6 +68,11 @@ impl Page {
         }
     }
 
+    /// Starts a new line in preformatted text.
+    pub(super) fn break_line(&mut self) {
+        self.0.push('\n');
+    }
+
     /// Appends an element that contains only text.
     pub(super) fn put(&mut self, tag: &'static str, class: &'static str, text: &str) {
         self.open(tag, class);

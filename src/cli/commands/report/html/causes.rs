@@ -63,7 +63,7 @@ fn incident(page: &mut Page, incident: &Incident, overview: &Overview<'_>) {
 
 fn explain_cause(page: &mut Page, cause: &Cause, diagnosis: Option<&Diagnosis>) {
     page.put("p", "", &cause.why);
-    let evidence = cause.evidence.iter().filter(|item| item.supports);
+    let evidence = cause.evidence_in_blocks().filter(|item| item.supports);
     for item in evidence.take(QUOTES) {
         page.put("span", "dim", &item.reference);
         quote(page, item);
@@ -92,6 +92,11 @@ fn explain_cause(page: &mut Page, cause: &Cause, diagnosis: Option<&Diagnosis>) 
 fn quote(page: &mut Page, evidence: &Evidence) {
     let text = evidence.quote.as_str();
     page.open("pre", "");
+    let context = evidence.context.iter();
+    for line in context.clone().flat_map(|context| &context.before) {
+        page.text(line);
+        page.break_line();
+    }
     let parts = evidence
         .telling
         .and_then(|(from, to)| Some((text.get(..from)?, text.get(from..to)?, text.get(to..)?)));
@@ -104,6 +109,10 @@ fn quote(page: &mut Page, evidence: &Evidence) {
             page.text(after);
         }
         None => page.text(text),
+    }
+    for line in context.flat_map(|context| &context.after) {
+        page.break_line();
+        page.text(line);
     }
     page.close("pre");
 }

@@ -1,5 +1,7 @@
 //! Finds the error that ended a program: the end of the last chain of causes in its log.
 
+pub(super) mod block;
+pub(crate) mod remedy;
 pub(super) mod work;
 
 use crate::insight::diagnosis::logs::{

@@ -72,9 +72,12 @@ pub(super) fn rejected(cx: &Context<'_>, failure: &Failure<'_>) -> Option<Lead> 
     if let Some(setting) = by_value(failure) {
         return Some(lead(confidence::STRONG).changing(Some(setting)));
     }
-    if let Some((setting, complaint)) = echoed(cx, failure) {
+    if let Some((setting, phrase, complaint)) = echoed(cx, failure) {
         let lead = lead(confidence::STRONG).with("error", complaint);
-        return Some(lead.changing(Some(setting)));
+        let is_option =
+            setting.source == Source::Command && setting.text().contains(&format!("--{phrase}"));
+        let option = is_option.then(|| format!("--{phrase} in {}", setting.describe()));
+        return Some(lead.changing(Some(setting)).with_some("setting", option));
     }
     let file = named.or_else(|| only_file(failure))?;
     if named.is_none()
@@ -156,7 +159,7 @@ fn by_value<'f>(failure: &'f Failure<'_>) -> Option<&'f Setting> {
         let mut variables = settings
             .iter()
             .filter(|setting| setting.variable().is_some());
-        variables.find(|setting| setting.text().escape_debug().to_string() == word)
+        variables.find(|setting| setting.value().escape_debug().to_string() == word)
     };
     let is_distinct =
         |word: &&str| word.len() > MIN_WORD && word.contains(|c: char| !c.is_alphabetic());
@@ -192,21 +195,22 @@ fn by_value<'f>(failure: &'f Failure<'_>) -> Option<&'f Setting> {
 }
 
 /// Returns the setting that the last lines of the log repeat, as a parser does above its complaint,
-/// and the last line.
-fn echoed<'f>(cx: &Context<'_>, failure: &'f Failure<'_>) -> Option<(&'f Setting, String)> {
+/// with the repeated part and the last line.
+fn echoed<'f>(cx: &Context<'_>, failure: &'f Failure<'_>) -> Option<(&'f Setting, String, String)> {
     let digest = cx.digest(failure.signal.log.as_ref()?)?;
     let status = failure.pod.status_of(&failure.container.name)?;
     status.last_termination()?;
     let bare = |text: &str| text.replace(['"', '\''], "");
     let last: Vec<String> = digest.tail.iter().map(|line| bare(line)).collect();
-    let setting = failure.settings.iter().find(|setting| {
+    let settings = failure.settings.iter();
+    let mut settings = settings.filter(|own| !own.is_code && own.variable().is_none());
+    let (setting, phrase) = settings.find_map(|setting| {
         let text = bare(setting.text());
         let mut phrases = text.split(" --").filter(|phrase| phrase.contains(' '));
-        !setting.is_code
-            && !matches!(setting.source, Source::Variable(..))
-            && phrases.any(|phrase| last.iter().any(|line| line.contains(phrase)))
+        let phrase = phrases.find(|phrase| last.iter().any(|line| line.contains(phrase)))?;
+        Some((setting, phrase.to_owned()))
     })?;
-    Some((setting, line::message(digest.tail.last()?)))
+    Some((setting, phrase, line::message(digest.tail.last()?)))
 }
 
 /// Returns the container's only mounted configuration file, if the error is about a place in a

@@ -68,7 +68,7 @@ impl<'a> Failure<'a> {
         let whole = prefixes().find_map(|prefix| {
             let below = format!("{prefix}/");
             let ends_there =
-                |setting: &&Setting| prefix == path || !setting.text().contains(&below);
+                |setting: &&Setting| prefix == path || !setting.value().contains(&below);
             self.settings.containing(prefix).find(ends_there)
         });
         // The program may compute the name of the file.

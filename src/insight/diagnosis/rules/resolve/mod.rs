@@ -14,8 +14,10 @@ pub(crate) mod limits;
 pub(crate) mod listener;
 pub(crate) mod mention;
 mod missing_file;
+mod open_mode;
 mod program;
 mod rbac;
+mod traceback;
 mod variable;
 
 use crate::{
@@ -36,7 +38,8 @@ use failure::{Failure, Lead};
 type Resolver = fn(&Context<'_>, &Failure<'_>) -> Option<Lead>;
 
 /// The first resolver with a lead explains an error, so the more specific ones come first.
-const RESOLVERS: [Resolver; 14] = [
+const RESOLVERS: [Resolver; 15] = [
+    open_mode::resolve,
     variable::unexpanded,
     program::line_endings,
     missing_file::sub_path,

@@ -32,19 +32,7 @@ const MISSING: [&str; 12] = [
 
 /// Finds a reference such as `$(HOST)` that reached the program as it was written.
 pub(super) fn unexpanded(_: &Context<'_>, failure: &Failure<'_>) -> Option<Lead> {
-    let mut references = failure.error.text.split('$').skip(1).filter_map(|rest| {
-        let is_name = |c: char| c.is_ascii_alphanumeric() || c == '_';
-        let name = rest
-            .trim_start_matches(['(', '{'])
-            .split(|c| !is_name(c))
-            .next()?;
-        let written = match rest.chars().next()? {
-            '(' => format!("$({name})"),
-            '{' => format!("${{{name}}}"),
-            _ => format!("${name}"),
-        };
-        (name.len() > 1).then_some((name, written))
-    });
+    let mut references = settings::references(&failure.error.text);
     references.find_map(|(name, written)| {
         // Resolvers print a host in lower case.
         let has = |setting: &&Setting| {
