@@ -94,13 +94,9 @@ impl Scan {
         (is_own && !found.is_brief).then_some(found)
     }
 
-    /// Returns the subjects of the incidents that involve an object.
+    /// Returns the subjects of the incidents that involve or name an object.
     pub(super) fn subjects_around(&self, object: &ObjectRef) -> Vec<ObjectRef> {
-        let involves = |incident: &&Incident| {
-            let mut objects = incident.held_up().chain([&incident.root]);
-            objects.any(|other| other == object)
-        };
-        let incidents = self.incidents.iter().filter(involves);
+        let incidents = self.incidents_around(object);
         incidents.map(|incident| incident.subject.clone()).collect()
     }
 

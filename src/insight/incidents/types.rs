@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde::Serialize;
 
 use crate::domain::{Key, ObjectRef, Text, Time};
-use crate::insight::diagnosis::{causes, confidence};
+use crate::insight::diagnosis::{causes, confidence, has_word};
 
 /// Severity of an incident.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
@@ -56,6 +56,25 @@ impl Incident {
         self.holds_up
             .iter()
             .flat_map(|consequence| &consequence.objects)
+    }
+
+    /// Whether an object is its root, or is blocked by it.
+    pub(super) fn involves(&self, object: &ObjectRef) -> bool {
+        self.root == *object || self.held_up().any(|other| other == object)
+    }
+
+    /// Whether its title names an object with its kind, as in `on PVC data`.
+    pub(super) fn names(&self, object: &ObjectRef) -> bool {
+        let kind = match &*object.kind {
+            "PersistentVolumeClaim" => "PVC",
+            "PersistentVolume" => "PV",
+            "Node" => "node",
+            kind => kind,
+        };
+        let Key { namespace, name } = &object.key;
+        (namespace.is_empty() || *namespace == self.root.key.namespace)
+            && self.title.contains(name.as_str())
+            && has_word(&self.title, &format!("{kind} {name}"))
     }
 
     /// The id of its cause, if one was found.
