@@ -122,7 +122,8 @@ pub(super) fn in_block(
     let beside = |text: &String| {
         let rows = wrap_within(&clean(text), room.saturating_sub(2), max_lines);
         let rows = rows.into_iter();
-        rows.map(|row| Line::styled(format!(" ┆ {row}"), theme.dim()))
+        let gutter = || Span::styled(" ┆ ", theme.dim());
+        rows.map(move |row| Line::from(vec![gutter(), Span::styled(row, theme.text())]))
     };
     lines.splice(1..1, context.before.iter().flat_map(beside));
     lines.extend(context.after.iter().flat_map(beside));
