@@ -181,6 +181,7 @@ const PAGES: &[Page] = &[
     ]),
     page("capture", "context read-secrets", &[
         ("redbutton capture before-upgrade", "Save a dump of the cluster"),
+        ("redbutton capture ticket.tar.gz", "Save it as one archive"),
         ("redbutton --dump before-upgrade", "Open the console on it later"),
     ]),
     page("mcp", "context dump demo read-only read-secrets", &[

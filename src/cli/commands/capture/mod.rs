@@ -10,6 +10,7 @@
 //! - `redbutton.json`: the format version, the time, the cluster's identity, Argo CD, Proxmox VE,
 //!   probes and alerts.
 
+mod archive;
 mod output;
 
 use std::{collections::BTreeMap, path::PathBuf};
@@ -45,8 +46,8 @@ const CONCURRENT_LISTS: usize = 4;
 /// Options of `capture`.
 #[derive(Debug, Args)]
 pub(crate) struct CaptureArgs {
-    /// Directory to write to; it must not already contain a capture
-    dir: PathBuf,
+    /// Directory without a capture, or a new archive: NAME.tar.gz, NAME.tgz or NAME.tar
+    path: PathBuf,
 }
 
 /// Runs the command.
@@ -55,13 +56,13 @@ pub(crate) async fn run(args: &CaptureArgs, ctx: &Ctx, secrets: &SecretAccess) -
         complain!("redbutton: capture reads a live cluster; it cannot be used with --dump");
         return Exit::Usage;
     }
-    let mut output = match Output::open(&args.dir) {
+    let mut output = match Output::open(&args.path) {
         Ok(output) => output,
         Err(err) => {
             complain!("redbutton: {err}");
             return match err {
-                OpenError::Exists(_) | OpenError::InUse(_) => Exit::Usage,
                 OpenError::File(_) => Exit::Unreadable,
+                _ => Exit::Usage,
             };
         }
     };
@@ -123,7 +124,7 @@ pub(crate) async fn run(args: &CaptureArgs, ctx: &Ctx, secrets: &SecretAccess) -
     };
     say!(
         "{}: {kinds} kinds, {logs} logs, and the ConfigMaps that incidents involve; no values of Secrets; {} masked. Patterns cannot find every secret: review this capture before you share it.",
-        args.dir.display(),
+        args.path.display(),
         match masked {
             1 => "1 value".to_owned(),
             count => format!("{count} values"),

@@ -1,5 +1,5 @@
 //! The files of a capture. They are written to a folder that the dump reader ignores, and moved into
-//! place when all are complete.
+//! place or packed when all are complete.
 
 use std::{
     fs::{self, File, TryLockError},
@@ -9,6 +9,7 @@ use std::{
 
 use serde_json::{Value, json};
 
+use super::archive::{Archive, UnsupportedFormat};
 use crate::{
     domain::Moment,
     file_error::FileError,
@@ -19,11 +20,15 @@ use crate::{
 /// The folder of the lists. A directory that has it contains a capture.
 const OBJECTS: &str = "objects";
 
-/// The reason that a directory cannot take a capture.
+/// The reason that a path cannot take a capture.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum OpenError {
     #[error("{}: already contains a capture", .0.display())]
     Exists(PathBuf),
+    #[error("{}: already exists", .0.display())]
+    ArchiveExists(PathBuf),
+    #[error(transparent)]
+    Format(#[from] UnsupportedFormat),
     #[error("{}: another capture is being written there", .0.display())]
     InUse(PathBuf),
     #[error(transparent)]
@@ -33,6 +38,8 @@ pub(super) enum OpenError {
 /// A capture that is being written. Dropping it removes all that [`Self::finish`] has not moved.
 pub(super) struct Output {
     dir: PathBuf,
+    /// The archive to write. `dir` is then temporary.
+    archive: Option<Archive>,
     /// The directories that were created for it, innermost first.
     created: Vec<PathBuf>,
     /// `dir`, locked against other captures.
@@ -44,22 +51,30 @@ pub(super) struct Output {
 }
 
 impl Output {
-    /// Starts a capture in `dir`, in place of any that was interrupted.
-    pub(super) fn open(dir: &Path) -> Result<Self, OpenError> {
-        let fail = |err| FileError::new(dir, err);
-        let missing = dir.ancestors().take_while(|path| !path.exists());
+    /// Starts a capture in a directory or an archive, in place of any that was interrupted.
+    pub(super) fn open(target: &Path) -> Result<Self, OpenError> {
+        let archive = Archive::at(target)?;
+        if archive.is_some() && target.exists() {
+            return Err(OpenError::ArchiveExists(target.into()));
+        }
+        let work_dir = archive.as_ref().map(Archive::work_dir);
+        let dir = work_dir.as_deref().unwrap_or(target);
+        let fail = |err| FileError::new(target, err);
+        let is_own = |path: &&Path| !path.exists() || Some(*path) == work_dir.as_deref();
+        let missing = dir.ancestors().take_while(is_own);
         let created = missing.map(Path::to_owned).collect();
         fs::create_dir_all(dir).map_err(fail)?;
         let lock = File::open(dir).map_err(fail)?;
         // Some network file systems cannot lock a directory, which is no reason to refuse them.
         if matches!(lock.try_lock(), Err(TryLockError::WouldBlock)) {
-            return Err(OpenError::InUse(dir.into()));
+            return Err(OpenError::InUse(target.into()));
         }
         if dir.join(OBJECTS).exists() {
             return Err(OpenError::Exists(dir.into()));
         }
         let output = Self {
             dir: dir.into(),
+            archive,
             created,
             _lock: lock,
             files: Vec::new(),
@@ -158,11 +173,21 @@ impl Output {
         Ok(())
     }
 
-    /// Moves the files into place, the lists last and all at once. Returns the number of masked values.
+    /// Packs the files, or moves them into place, the lists last and all at once. Returns the number of
+    /// masked values.
     pub(super) fn finish(self) -> Result<usize, FileError> {
         let has_lists = fs::read_dir(self.path(OBJECTS)).is_ok_and(|mut all| all.next().is_some());
         let files = self.files.iter().map(String::as_str);
-        for file in files.chain(has_lists.then_some(OBJECTS)) {
+        let files = Vec::from_iter(files.chain(has_lists.then_some(OBJECTS)));
+        if let Some(archive) = &self.archive {
+            let packed = self.path("archive");
+            create_private(&packed)
+                .and_then(|out| archive.pack(&self.staging(), &files, out))
+                .and_then(|()| fs::rename(&packed, &archive.path))
+                .map_err(|err| FileError::new(&archive.path, err))?;
+            return Ok(self.masked);
+        }
+        for file in files {
             let place = self.dir.join(file);
             create_parent(&place)
                 .and_then(|()| fs::rename(self.path(file), &place))
