@@ -41,7 +41,7 @@ impl fmt::Display for FileLine {
     }
 }
 
-/// The host of an inventory that stands for a guest.
+/// The host of an inventory, or the entry in a variable, that stands for a guest.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct InventoryEntry {
     pub host: String,

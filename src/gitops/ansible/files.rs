@@ -10,7 +10,11 @@ use std::{
 use serde_json::Value;
 
 use crate::{
-    domain::{FileLine, edit::FieldPath, secret_patterns::has_word},
+    domain::{
+        FileLine,
+        edit::{FieldPath, PathStep},
+        secret_patterns::has_word,
+    },
     gitops::repository::git::{self, GitError},
     yaml,
 };
@@ -136,6 +140,15 @@ impl Position {
             Self::Line(..) => self.clone(),
             Self::Field(file, path) => Self::Field(file.clone(), path.clone().keys(&[key])),
         }
+    }
+
+    /// Returns the position of an item of the list at this position.
+    pub(super) fn item(&self, index: usize) -> Self {
+        let mut item = self.clone();
+        if let Self::Field(_, path) = &mut item {
+            path.0.push(PathStep::Index(index));
+        }
+        item
     }
 
     pub(super) fn file(&self) -> &File {

@@ -4,7 +4,7 @@ use std::net::IpAddr;
 
 use super::{
     files::Position,
-    variable::{Meaning, Variable, scalar, words},
+    variable::{Meaning, Variable, words},
 };
 use crate::domain::{Guest, secret_patterns::has_word};
 
@@ -40,7 +40,7 @@ pub(super) struct GuestIdentity {
 /// What an identity has in common with a guest. Earlier fields weigh more.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Likeness {
-    id: bool,
+    pub id: bool,
     name: bool,
     address: bool,
     /// It only decides between guests that are otherwise equally alike.
@@ -101,6 +101,11 @@ fn is_same_name(a: &str, b: &str) -> bool {
     !a.is_empty() && (a.eq_ignore_ascii_case(b) || is_short_for(a, b) || is_short_for(b, a))
 }
 
+/// Whether a variable only refers to a guest, as `clone_from` and `backup_jobs` do.
+pub(super) fn is_of_other_guest(name: &str) -> bool {
+    words(name).any(|word| has_word(OTHER_GUEST_WORDS, word))
+}
+
 /// Returns the only dictionary with a VMID that is named after a host, or is among its own variables.
 fn own_dictionary(host: &str, variables: &[(usize, Variable)], own_level: usize) -> Option<String> {
     let is_id = |name: &str| Meaning::of(name) == Some(Meaning::Id);
@@ -110,8 +115,8 @@ fn own_dictionary(host: &str, variables: &[(usize, Variable)], own_level: usize)
     let suffix = format!(".{host}");
     let mut found = variables.iter().filter_map(|(level, variable)| {
         let (dictionary, key) = variable.name.rsplit_once('.')?;
-        let is_of_other = words(dictionary).any(|word| has_word(OTHER_GUEST_WORDS, word));
-        let is_own = *level == own_level && !dictionary.contains('.') && !is_of_other;
+        let is_own =
+            *level == own_level && !dictionary.contains('.') && !is_of_other_guest(dictionary);
         (is_id(key) && (is_own || dictionary.ends_with(&suffix))).then_some(dictionary)
     });
     match (found.next(), found.next()) {
@@ -158,15 +163,9 @@ impl Host {
         key.unwrap_or(&variable.name)
     }
 
-    /// Returns the value of a variable. Of Jinja, only `{{ other }}` is evaluated.
+    /// Returns the value of a variable.
     pub(super) fn text_of(&self, variable: &Variable) -> Option<String> {
-        let text = scalar(&variable.value)?;
-        let reference = text
-            .strip_prefix("{{")
-            .and_then(|rest| rest.strip_suffix("}}"));
-        let mut variables = self.variables.iter().map(|(_, other)| other);
-        let other = reference.and_then(|name| variables.find(|other| other.name == name.trim()));
-        other.map_or(Some(text), |other| scalar(&other.value))
+        variable.text_among(self.variables.iter().map(|(_, other)| other))
     }
 
     pub(super) fn likeness(&self, guest: &Guest) -> Option<Likeness> {

@@ -2,7 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{files::Position, host::Host, variable::Variable, variable_files::VariableFiles};
+use super::{
+    files::Position, host::Host, listed, variable::Variable, variable_files::VariableFiles,
+};
 use crate::domain::CompactSort;
 
 /// A range such as `web[01:20]` is not expanded to more hosts than this.
@@ -36,6 +38,26 @@ impl Inventory {
         self.hosts
             .iter()
             .map(|(name, listing)| self.host(name, listing, reader))
+            .collect()
+    }
+
+    /// Returns the guests that the variables of its hosts and groups list.
+    pub(super) fn listed_guests(&self, reader: &mut VariableFiles<'_>) -> Vec<Host> {
+        let mut of_group = |group: &str| {
+            let inline = self.group_variables.get(group).cloned();
+            [reader.of("group_vars", group), inline.unwrap_or_default()].concat()
+        };
+        let shared = of_group("all");
+        let groups = self.groups.iter().chain(self.group_variables.keys());
+        let mut groups = self.with_ancestors(groups);
+        groups.remove("all");
+        let mut owners: Vec<_> = groups.iter().map(|group| of_group(group)).collect();
+        owners.extend(self.hosts.iter().map(|(name, listing)| {
+            [reader.of("host_vars", name), listing.variables.clone()].concat()
+        }));
+        let owners = owners.iter().chain([&shared]);
+        owners
+            .flat_map(|variables| listed::guests(variables, &shared))
             .collect()
     }
 

@@ -18,8 +18,9 @@ use super::{
 };
 use crate::domain::{AnsibleSources, edit::FieldPath};
 
-/// Returns the hosts of all inventories, and records what was read and what could not be.
-pub(super) fn hosts(files: &Files, sources: &mut AnsibleSources) -> Vec<Host> {
+/// Returns the hosts of all inventories and the guests in their variables. Records what was read and what
+/// could not be.
+pub(super) fn hosts(files: &Files, sources: &mut AnsibleSources) -> (Vec<Host>, Vec<Host>) {
     let mut inventories: BTreeMap<PathBuf, Inventory> = BTreeMap::new();
     for name in candidates(files) {
         let dir = Path::new(&name).parent().unwrap_or(Path::new(""));
@@ -35,11 +36,13 @@ pub(super) fn hosts(files: &Files, sources: &mut AnsibleSources) -> Vec<Host> {
         }
     }
     let mut hosts = Vec::new();
+    let mut listed = Vec::new();
     for (dir, inventory) in &inventories {
         let mut reader = VariableFiles::new(files, dir, &mut sources.gaps);
         hosts.extend(inventory.hosts(&mut reader));
+        listed.extend(inventory.listed_guests(&mut reader));
     }
-    hosts
+    (hosts, listed)
 }
 
 /// Returns the inventories of an `ansible.cfg`, as it names them.

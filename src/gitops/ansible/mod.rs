@@ -7,6 +7,7 @@ mod host;
 mod ini;
 mod inventory;
 mod inventory_files;
+mod listed;
 mod playbook;
 mod projects;
 mod runs;
@@ -36,7 +37,9 @@ pub(crate) fn sources(
         }
         let found = projects.hosts_of(guest).first().copied();
         let source = GuestSource {
-            entry: found.map(|(host, likeness)| host.entry(guest, likeness)),
+            entry: projects
+                .entry_of(guest)
+                .map(|(host, likeness)| host.entry(guest, likeness)),
             plays: playbook::plays(&projects.playbooks, guest, found.map(|(host, _)| host)),
         };
         if source.place().is_some() {

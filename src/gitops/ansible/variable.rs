@@ -25,6 +25,9 @@ const NEUTRAL_WORDS: [&str; 10] = [
 const DICTIONARY_WORDS: &str = "settings setting config configuration conf cfg options opts params \
     parameters vars spec definition details info data properties";
 
+/// Words that follow the kind of guest in the name of a list.
+const LIST_WORDS: &str = "list definitions configs instances to create";
+
 /// A variable of a host or a group.
 #[derive(Clone)]
 pub(super) struct Variable {
@@ -43,6 +46,30 @@ impl Variable {
             at: at.child(name),
         };
         entries.map(variable).collect()
+    }
+
+    /// Returns the items of a list, which have no names.
+    pub(super) fn items(&self) -> Vec<Self> {
+        let items = self.value.as_array().into_iter().flatten().enumerate();
+        let variable = |(index, value): (usize, &Value)| Self {
+            name: String::new(),
+            value: value.clone(),
+            at: self.at.item(index),
+        };
+        items.map(variable).collect()
+    }
+
+    /// Returns its value as text. Of Jinja, only `{{ other }}` is evaluated.
+    pub(super) fn text_among<'a>(
+        &self,
+        mut others: impl Iterator<Item = &'a Self>,
+    ) -> Option<String> {
+        let text = scalar(&self.value)?;
+        let reference = text
+            .strip_prefix("{{")
+            .and_then(|rest| rest.strip_suffix("}}"));
+        let other = reference.and_then(|name| others.find(|other| other.name == name.trim()));
+        other.map_or(Some(text), |other| scalar(&other.value))
     }
 
     /// Returns the values in nested mappings as variables with dotted names, or else itself.
@@ -120,6 +147,17 @@ impl Meaning {
 
 pub(super) fn words(name: &str) -> impl Iterator<Item = &str> {
     name.split(['_', '.', '-'])
+}
+
+/// Whether a name such as `pve_lxc_containers` or `vm_list` is that of a list of guests. `vm_sizes` and
+/// `docker_containers` are not.
+pub(super) fn names_guests(name: &str) -> bool {
+    let is_guest = |word: &str| {
+        VM_WORDS.contains(&word) || CONTAINER_WORDS.contains(&word) || word == "guests"
+    };
+    let is_filler = |word: &&str| has_word(DICTIONARY_WORDS, word) || has_word(LIST_WORDS, word);
+    let last = words(name).filter(|word| !is_filler(word)).last();
+    last.is_some_and(is_guest) && !words(name).any(|word| matches!(word, "docker" | "podman"))
 }
 
 /// Whether a variable applies to a kind of guest: `lxc_cores` says nothing about a VM.
