@@ -73,7 +73,7 @@ impl Cluster {
     /// # Errors
     /// If nothing can be read from `path`. Single files that are skipped are in [`Self::not_read`].
     pub fn from_dump(path: &Path) -> Result<Self, Error> {
-        let dump = dump::read(path)?;
+        let dump = dump::read(path)?.at(None);
         let ctx = Ctx::unconfigured(Globals::default())?;
         let snapshot = Snapshot::of(&ctx, dump.inventory, dump.logs, None, dump.now);
         Self::new(ctx, snapshot)

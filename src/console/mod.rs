@@ -215,7 +215,8 @@ fn open(
         if let Some(summary) = dump.inventory.dump_summary() {
             complain!("{}", summary.read_line());
         }
-        let at = ctx.globals.now.unwrap_or(dump.now);
+        let dump = dump.at(ctx.globals.now);
+        let at = dump.now;
         let app = App::new(ctx.profile.clone(), theme, keys, StartMode::Dump, at)
             .with_inventory(dump.inventory)
             .with_newest_log_line(dump.logs.newest());

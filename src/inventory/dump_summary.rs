@@ -72,6 +72,16 @@ impl Inventory {
         self.dump_summary()?.gap()
     }
 
+    /// Records that the time of the dump is not known.
+    pub(crate) const fn mark_without_clock(&mut self) {
+        self.lacks_clock = true;
+    }
+
+    /// Whether the objects may be much older than the current time makes them.
+    pub(crate) const fn lacks_clock(&self) -> bool {
+        self.lacks_clock
+    }
+
     /// Records the result of reading a dump, after its objects and its source have been added.
     pub(crate) fn summarize_dump(&mut self, logs: usize, skipped: Vec<SkippedFile>) {
         let typed = Kind::ALL

@@ -15,7 +15,10 @@ impl Inventory {
             Some(kind) => self.freshness(kind).is_complete(),
             None => match self.kinds.get(kind) {
                 Some(status) => status.state == ReadState::Listed,
-                None => self.is_dump() && self.custom(kind).is_some_and(|table| !table.is_empty()),
+                None if self.is_dump() => self.custom(kind).is_some_and(|table| {
+                    table.iter().any(|one| !self.is_described(&one.reference()))
+                }),
+                None => false,
             },
         }
     }

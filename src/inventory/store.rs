@@ -104,6 +104,7 @@ pub struct Inventory {
     pub(super) repeats: u64,
     pub(super) same_crashes: u64,
     pub(super) unapplied: bool,
+    pub(super) lacks_clock: bool,
     /// What the messages are about, if no objects were read.
     pub(super) message_subjects: Arc<Vec<super::MessageSubject>>,
     pub(super) dump_summary: Option<Arc<DumpSummary>>,

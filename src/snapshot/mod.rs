@@ -129,11 +129,11 @@ fn from_dump(
         Exit::Unreadable
     })?;
     print_skipped(&dump.inventory);
-    let now = ctx.globals.now.unwrap_or(dump.now);
+    let dump = dump.at(ctx.globals.now);
     Ok(Snapshot {
         manifests: manifests.map(Mutex::new),
         secrets: secrets.clone(),
-        ..Snapshot::of(ctx, dump.inventory, dump.logs, None, now)
+        ..Snapshot::of(ctx, dump.inventory, dump.logs, None, dump.now)
     })
 }
 

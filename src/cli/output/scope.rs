@@ -28,6 +28,9 @@ pub(crate) struct Scope {
     pub record: ReadRecord,
     /// Whether only events or a log were read.
     only_messages: bool,
+    /// The number of objects that may be stuck or new.
+    #[serde(skip)]
+    pub of_unknown_age: usize,
 }
 
 /// Something that was not checked.
@@ -61,7 +64,7 @@ pub(crate) fn reference_json(object: &ObjectRef) -> Value {
 }
 
 impl Scope {
-    /// Returns the coverage of a scan, and its notes about the objects that `include` accepts.
+    /// Returns the coverage of a scan, and what it says about the objects that `include` accepts.
     pub(crate) fn of(
         inventory: &Inventory,
         scan: &Scan,
@@ -69,10 +72,14 @@ impl Scope {
         include: impl Fn(&ObjectRef) -> bool,
     ) -> Self {
         let coverage = coverage(inventory, now);
-        let unchecked = scan
-            .starting(inventory)
-            .into_iter()
-            .chain(coverage.unchecked);
+        let mut unchecked: Vec<_> = scan
+            .of_unknown_age(inventory, now)
+            .filter(|(object, _)| include(object))
+            .map(|(object, awaited)| (object.short(), format!("age unknown; {awaited}")))
+            .collect();
+        let of_unknown_age = unchecked.len();
+        unchecked.extend(scan.starting(inventory, &include));
+        unchecked.extend(coverage.unchecked);
         let notes = scan.notes().into_iter();
         let notes = notes.filter(|(subject, cause)| include(subject) || include(&cause.object));
         let notes = notes.map(|(subject, cause)| Note {
@@ -93,11 +100,13 @@ impl Scope {
         Self {
             checked: coverage.checked,
             not_checked: unchecked
+                .into_iter()
                 .map(|(what, reason)| Unchecked { what, why: reason })
                 .collect(),
             notes: notes.collect(),
             record: inventory.read_record(),
             only_messages: inventory.has_only_messages(),
+            of_unknown_age,
         }
     }
 
@@ -115,6 +124,11 @@ impl Scope {
             _ if self.only_messages => {
                 format!("{} in the messages.", counted(incidents, "incident"))
             }
+            _ if self.of_unknown_age > 0 => format!(
+                "Incomplete: {} may be stuck, as the dump does not show when it was saved. Give that time with --now. Otherwise: {} in {objects}.",
+                counted(self.of_unknown_age, "waiting object"),
+                counted(incidents, "incident")
+            ),
             (0, 0) => "No objects were checked.".into(),
             (0, _) => format!("No incidents in {objects} checked."),
             _ => format!("{} in {objects} checked.", counted(incidents, "incident")),
@@ -214,6 +228,7 @@ mod tests {
             notes: Vec::new(),
             record: ReadRecord::default(),
             only_messages: false,
+            of_unknown_age: 0,
         };
         assert_eq!(scope.summary(0), "No incidents in 412 objects checked.");
         let lines = scope.not_checked_lines(&[]);

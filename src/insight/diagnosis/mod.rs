@@ -6,7 +6,7 @@
 //!
 //! The rules add findings, and `conclude` turns them into causes. Each layer imports only those before
 //! it: `runbook`, `logs` and `spec`; `engine`; `lookup`; `compare`; `rules`; `conclude`; `reads`,
-//! `preview`, `review`, `inside` and `trail`. Rules call each other recursively, as from a pod to its PVC to the
+//! `preview`, `review`, `inside`, `trail` and `unknown_age`. Rules call each other recursively, as from a pod to its PVC to the
 //! provisioner's pod.
 
 pub(crate) mod cause_groups;
@@ -30,6 +30,7 @@ pub(super) mod secret_path;
 mod spec;
 pub(crate) mod trail;
 mod types;
+mod unknown_age;
 pub(super) mod vm_path;
 
 use std::sync::Arc;
@@ -79,6 +80,7 @@ pub(crate) use spec::addresses;
 pub(crate) use spec::ports::{is_auxiliary as is_auxiliary_port, target as target_port};
 pub(crate) use types::reference as serialize_reference;
 pub use types::{Cause, Check, CheckResult, Diagnosis, Evidence, Fix, LogContext, Origin, Via};
+pub(crate) use unknown_age::awaited;
 
 /// Looks up the subject. Falls back from a VM to its instance, and vice versa.
 fn find(inventory: &Inventory, subject: &ObjectRef) -> Option<Object> {
@@ -241,9 +243,11 @@ fn diagnose_object(
     } else if let Object::Pod(pod) = object {
         pod::waits_for(cx, pod);
     }
-    let mut found = concluded(cx, &subject, String::new(), fault, description);
-    found.on_its_way =
+    let is_starting =
         !fault && matches!(object, Object::Workload(own) if workload::is_starting(cx, own));
+    let on_its_way = !fault && unknown_age::examine(cx, object, is_starting) || is_starting;
+    let mut found = concluded(cx, &subject, String::new(), fault, description);
+    found.on_its_way = on_its_way;
     if description == Description::Full && keep.accepts(&found) {
         found.state = summary::describe(&cx.input, object);
     }

@@ -15,8 +15,8 @@ pub struct Diagnosis {
     /// Whether something is broken. False for healthy objects and for those that are waiting as
     /// designed.
     pub fault: bool,
-    /// Whether the subject is a workload with no fault whose pods are still starting: not broken,
-    /// but not yet healthy.
+    /// Whether the subject is not broken, but not yet healthy: a workload whose pods are still starting,
+    /// or an object that has waited for an unknown time, in a dump without a clock.
     #[serde(skip)]
     pub on_its_way: bool,
     /// Possible causes, most likely first.

@@ -72,6 +72,9 @@ pub(super) fn subjects(inventory: &Inventory, namespace: &str) -> BTreeSet<Objec
     let claims = inventory.claims.in_namespace(namespace);
     let growing = claims.filter(|pvc| !pvc.capacity.is_zero() && pvc.requested > pvc.capacity);
     all.extend(growing.map(|pvc| pvc.reference()));
+    if inventory.lacks_clock() {
+        all.extend(seemingly_new(inventory, namespace));
+    }
     let mut handles = BTreeSet::new();
     for volume in inventory.volumes.in_namespace(namespace) {
         let shares_handle =
@@ -122,6 +125,22 @@ pub(super) fn subjects(inventory: &Inventory, namespace: &str) -> BTreeSet<Objec
             .map(|event| event.subject()),
     );
     all
+}
+
+/// The objects that show no symptom for a while. In a dump without a clock, that may be long over.
+fn seemingly_new(inventory: &Inventory, namespace: &str) -> impl Iterator<Item = ObjectRef> {
+    let pvcs = inventory.claims.in_namespace(namespace);
+    let pvcs = pvcs.filter(|pvc| pvc.phase == "Pending" || pvc.meta.deleting.is_some());
+    let pods = inventory.pods.in_namespace(namespace);
+    let pods = pods.filter(|pod| pod.meta.deleting.is_some());
+    let pvs = inventory.volumes.in_namespace(namespace);
+    let pvs = pvs.filter(|pv| pv.meta.deleting.is_some());
+    let apps = inventory.apps.in_namespace(namespace);
+    let apps = apps.filter(|app| app.meta.deleting.is_some());
+    pvcs.map(|pvc| pvc.reference())
+        .chain(pods.map(|pod| pod.reference()))
+        .chain(pvs.map(|pv| pv.reference()))
+        .chain(apps.map(|app| app.reference()))
 }
 
 /// A ready pod that was never restarted is checked through its workload, where it has one.

@@ -7,7 +7,7 @@ use crate::{
     domain::{Freshness, Kind, ObjectRef, Time, counted},
     insight::{
         alerts,
-        diagnosis::{Cause, CheckResult, Diagnosis},
+        diagnosis::{Cause, CheckResult, Diagnosis, awaited},
         health::status::{self, Status},
     },
     inventory::{Backend, Inventory},
@@ -50,22 +50,42 @@ fn checked_by_rules(inventory: &Inventory) -> usize {
 
 impl Scan {
     /// Returns an entry for the unchecked list that counts pods that are not ready but have no
-    /// fault yet.
-    pub(crate) fn starting(&self, inventory: &Inventory) -> Option<(String, String)> {
+    /// fault yet, among those that `include` accepts.
+    pub(crate) fn starting(
+        &self,
+        inventory: &Inventory,
+        include: impl Fn(&ObjectRef) -> bool,
+    ) -> Option<(String, String)> {
         let unready = inventory
             .indexes
             .unwell_pods
             .iter()
             .filter_map(|key| inventory.pods.get(key));
         let starting = unready.filter(|pod| {
-            let is_fault = self
-                .diagnoses
-                .get(&pod.reference())
-                .is_some_and(|diagnosis| diagnosis.fault);
-            !is_fault && !pod.is_finished() && pod.meta.deleting.time().is_none()
+            let object = pod.reference();
+            let diagnosis = self.diagnoses.get(&object);
+            let is_listed =
+                diagnosis.is_some_and(|found| found.fault || found.has_unknown_age(inventory));
+            !is_listed && !pod.is_finished() && pod.meta.deleting.is_none() && include(&object)
         });
         let count = starting.count();
         (count > 0).then(|| (counted(count, "pod"), "still starting".to_owned()))
+    }
+
+    /// Returns the objects that may be stuck or new, each with what it waits for.
+    pub(crate) fn of_unknown_age<'a>(
+        &'a self,
+        inventory: &'a Inventory,
+        now: Time,
+    ) -> impl Iterator<Item = (&'a ObjectRef, String)> {
+        let all = self.diagnoses.iter();
+        all.filter(|(_, found)| found.has_unknown_age(inventory))
+            .filter_map(move |(subject, _)| {
+                Some((
+                    subject,
+                    awaited(inventory, &inventory.object(subject)?, now)?,
+                ))
+            })
     }
 
     /// Findings that are not incidents, each with its subject: the causes of diagnoses without a fault.
@@ -96,6 +116,11 @@ impl Diagnosis {
         self.checks.iter().any(|check| check.result == result)
     }
 
+    /// Whether the subject may be stuck or new, because the dump has no clock.
+    pub(crate) const fn has_unknown_age(&self, inventory: &Inventory) -> bool {
+        self.on_its_way && inventory.lacks_clock()
+    }
+
     /// Returns the outcome in one sentence, or `None` if there is a fault and its causes explain
     /// it. "No fault found" requires a check that passed, none that failed, and that every source was read.
     pub(crate) fn verdict(&self, inventory: &Inventory) -> Option<&'static str> {
@@ -104,6 +129,11 @@ impl Diagnosis {
                 .causes
                 .is_empty()
                 .then_some("There is a fault, but its cause is unknown.");
+        }
+        if self.has_unknown_age(inventory) {
+            return Some(
+                "It may be stuck or only new: the dump does not show when it was saved. Give that time with --now.",
+            );
         }
         let passed = self.has_check(CheckResult::Pass);
         Some(match (passed, self.has_check(CheckResult::Fail)) {

@@ -15,8 +15,11 @@ impl Builder {
             .iter()
             .filter_map(|(_, description)| description.printed_after());
         // Without any date, ages count back from the present.
-        let now = self.newest.max(printed.max()).unwrap_or_else(Time::now);
-        self.newest = Some(now);
+        let now = self.clock.newest.max(printed.max());
+        let now = now.unwrap_or_else(Time::now);
+        self.clock.newest = Some(now);
+        let has_clock = all.iter().any(|(_, description)| description.has_clock());
+        self.clock.add_tick(has_clock.then_some(now));
         // An object that is described twice is taken from the later description.
         for (file, description) in all.iter().rev() {
             if !self.inventory.is_described(&description.reference()) {

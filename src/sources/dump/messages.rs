@@ -69,7 +69,7 @@ impl Builder {
         let pasted = std::mem::take(&mut self.pasted_events);
         if !pasted.is_empty() && !self.kinds.contains(&Kind::Event) {
             // Ages count back from the present, unless the objects have a date.
-            let now = *self.newest.get_or_insert_with(Time::now);
+            let now = *self.clock.newest.get_or_insert_with(Time::now);
             let mut namespaces = self.inventory.namespaces_in_use().into_iter();
             let first = namespaces.next();
             let namespace = if namespaces.next().is_none() {

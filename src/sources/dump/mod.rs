@@ -67,6 +67,8 @@ pub struct Dump {
     pub now: Time,
     /// The files, or parts of files, that could not be read.
     pub skipped: Vec<Skipped>,
+    /// Whether it was taken at `now`, and not at an unknown time after that.
+    has_clock: bool,
 }
 
 /// Reads a directory, a file, an archive of either, or standard input if the path is `-`.
@@ -120,7 +122,7 @@ struct Builder {
     kinds: BTreeSet<Kind>,
     others: other_kinds::OtherKinds,
     alerts: Option<FiringAlerts>,
-    newest: Option<Time>,
+    clock: clock::Clock,
     skipped: Vec<Skipped>,
     reader: objects::Reader,
     secrets: SecretAccess,
@@ -232,14 +234,14 @@ impl Builder {
         self.captured.extend(contents.captured);
         let alerts = self.alerts.take().into_iter().chain(contents.alerts);
         self.alerts = alerts.max_by_key(|found| (found.silences_checked, found.alerts.len()));
-        self.newest = self.newest.max(contents.at);
+        self.clock.add_tick(contents.at);
         for update in contents.updates {
             self.inventory.apply(update);
         }
     }
 
     fn object(&mut self, object: Object) {
-        self.newest = self.newest.max(clock::newest(&object));
+        self.clock.add(&object);
         match (Kind::parse(object.kind()), object) {
             (None, Object::Custom(custom)) => self.others.object(custom),
             (kind, object) => {
@@ -285,13 +287,13 @@ impl Builder {
     }
 
     fn finish(mut self, path: &Path) -> Dump {
+        std::mem::take(&mut self.others).finish(&mut self.inventory);
         self.add_described();
         self.add_messages();
         for details in std::mem::take(&mut self.captured) {
             details.apply(&mut self.inventory, &mut self.logs);
         }
-        let now = self.newest.unwrap_or(Time::UNIX_EPOCH);
-        std::mem::take(&mut self.others).finish(&mut self.inventory);
+        let now = self.clock.newest.unwrap_or(Time::UNIX_EPOCH);
         for kind in Kind::ALL.iter().copied() {
             let freshness = if self.kinds.contains(&kind) {
                 Freshness::Live(now)
@@ -332,6 +334,7 @@ impl Builder {
             logs: self.logs,
             now,
             skipped: self.skipped,
+            has_clock: self.clock.is_known(),
         }
         .summarized()
     }

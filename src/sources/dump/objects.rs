@@ -213,6 +213,7 @@ impl Reader {
                 let parsed = describe::parse(part.text);
                 into.descriptions.extend(parsed.descriptions);
                 into.skipped.extend(parsed.skipped);
+                into.pasted_events.extend(parsed.events);
                 into.pasted_events.extend(event_table::tables(part.text));
                 None
             }

@@ -1,5 +1,6 @@
 //! Rewrites the JSON of other collectors as `oc get` would print it: arrays, lists with
-//! `"items": null`, and the objects without `kind` of OpenShift Insights and troubleshoot.sh.
+//! `"items": null`, and the objects without `kind` of OpenShift Insights, troubleshoot.sh and the
+//! `argocd` program.
 
 use std::borrow::Cow;
 
@@ -36,6 +37,16 @@ const TELLING_FIELDS: [(&str, &str); 7] = [
     ("/spec/persistentVolumeReclaimPolicy", "PersistentVolume"),
     ("/spec/resources/requests/storage", "PersistentVolumeClaim"),
     ("/spec/clusterIP", "Service"),
+];
+
+/// Fields that only the `spec` of an AppProject has. Each of them is optional.
+const PROJECT_FIELDS: [&str; 6] = [
+    "sourceRepos",
+    "destinations",
+    "clusterResourceWhitelist",
+    "namespaceResourceBlacklist",
+    "orphanedResources",
+    "syncWindows",
 ];
 
 #[derive(Deserialize)]
@@ -152,7 +163,9 @@ fn with_kind(origin: &Origin, text: &str, problems: &mut Vec<String>) -> Option<
     let mut fields = TELLING_FIELDS.iter();
     let by_fields = fields.find(|(field, _)| object.pointer(field).is_some());
     let by_fields = || by_fields.and_then(|(_, kind)| kind_named(kind));
-    let Some((version, kind)) = kind_of_place(origin).or_else(by_fields) else {
+    // An Application's file is named after it, which may be `services` or `nodes`.
+    let known = argocd_kind(&object["spec"]).or_else(|| kind_of_place(origin));
+    let Some((version, kind)) = known.or_else(by_fields) else {
         // An Insights archive has much of the cluster's configuration, which no diagnosis uses.
         let is_extra = origin.is_collected() || origin.folders().any(|name| name == "config");
         let mut stamps = ["uid", "creationTimestamp"].iter();
@@ -166,6 +179,22 @@ fn with_kind(origin: &Origin, text: &str, problems: &mut Vec<String>) -> Option<
     object["apiVersion"] = version.into();
     object["kind"] = kind.into();
     Some(object.to_string())
+}
+
+/// Returns the version and kind of an object that `argocd app`, `proj` or `appset` has printed.
+fn argocd_kind(spec: &Value) -> Option<(String, &'static str)> {
+    let has = |field: &str| spec.get(field).is_some();
+    let kind = if has("destination") && has("project") {
+        "Application"
+    } else if has("generators") && has("template") {
+        "ApplicationSet"
+    } else {
+        PROJECT_FIELDS
+            .into_iter()
+            .any(has)
+            .then_some("AppProject")?
+    };
+    Some((Kind::App.api_version(), kind))
 }
 
 /// Returns the version and kind that a path names, as in `config/pod/NS/NAME.json`,

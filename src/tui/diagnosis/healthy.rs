@@ -100,7 +100,10 @@ pub(crate) fn draw_healthy(
             lines.push(Line::styled(format!(" {text}"), style));
         }
     };
-    if diagnosis.on_its_way {
+    if diagnosis.has_unknown_age(&app.inventory) {
+        let verdict = diagnosis.verdict(&app.inventory).unwrap_or_default();
+        push_text(&format!("? {verdict}"), theme.warning());
+    } else if diagnosis.on_its_way {
         let message = "◌ Its pods are starting: no fault so far, but not all are ready yet.";
         push_text(message, theme.text());
     } else if let Some(since) = guide.healthy_since {

@@ -220,7 +220,7 @@ fn counts_in(app: &App, only: Option<&str>) -> Option<(usize, usize)> {
         None => app.inventory.freshness(Kind::Pod).clone(),
     };
     let checked = match &pods {
-        _ if !app.inventory.read_record().is_complete() => false,
+        _ if !app.inventory.read_record().is_complete() || of_unknown_age(app, only) > 0 => false,
         _ if !app.inventory.has_cluster() => app.scans.found.is_some(),
         // the pods loaded so far say nothing about the rest
         Freshness::Loading(..) => false,
@@ -517,6 +517,12 @@ fn symptom_lines(app: &App, (width, limit): (usize, usize)) -> Vec<PaneLine> {
 pub(in crate::tui) fn incomplete(app: &App) -> Option<String> {
     let record = app.inventory.read_record();
     let Some(summary) = record.summary() else {
+        if let count @ 1.. = of_unknown_age(app, app.namespace.as_deref()) {
+            let objects = domain::counted(count, "waiting object");
+            return Some(format!(
+                "? {objects} may be stuck. Give the time of the dump with --now."
+            ));
+        }
         let waiting = app.scans.found.as_ref()?.undiagnosed;
         return (waiting > 0)
             .then(|| format!("◌ Diagnosing {}.", domain::counted(waiting, "object")));
@@ -528,6 +534,16 @@ pub(in crate::tui) fn incomplete(app: &App) -> Option<String> {
     } else {
         format!("? Not checked in full: {}.", clean(&summary))
     })
+}
+
+/// Counts the objects that may be stuck or new, in a dump without a clock.
+fn of_unknown_age(app: &App, only: Option<&str>) -> usize {
+    let scans = app.scans.found.iter();
+    scans
+        .filter(|_| app.inventory.lacks_clock())
+        .flat_map(|scan| scan.of_unknown_age(&app.inventory, app.now))
+        .filter(|(object, _)| only.is_none_or(|only| object.key.namespace == only))
+        .count()
 }
 
 /// Returns the text of an empty pane. It says "no incidents" only if every source was read.

@@ -183,7 +183,7 @@ async fn diagnose_subject(
     }
     if diagnosis.fault {
         Exit::Critical
-    } else if is_complete {
+    } else if is_complete && !diagnosis.has_unknown_age(&snapshot.inventory) {
         Exit::Healthy
     } else {
         Exit::Unreadable
@@ -279,7 +279,10 @@ async fn diagnose_all(
         complain!("redbutton: {reason}");
     }
     let alert_lines = |incident| alerts::lines(&alerts::of(linked, incident).unwrap_or_default());
-    let mut scope = Scope::of(&snapshot.inventory, &scan, snapshot.now, |_| true);
+    let mut scope = Scope::of(&snapshot.inventory, &scan, snapshot.now, |object| {
+        let only = only.as_deref();
+        only.is_none_or(|only| namespace::concerns(&snapshot.inventory, object, only))
+    });
     scope
         .not_checked
         .splice(..0, unread_logs::of(snapshot, only.as_deref()));
@@ -380,6 +383,7 @@ async fn diagnose_all(
         Some(Severity::Critical) => Exit::Critical,
         _ if unread.is_some() => Exit::Unreadable,
         Some(Severity::Warning) => Exit::Warnings,
+        None if scope.of_unknown_age > 0 => Exit::Unreadable,
         None => Exit::Healthy,
     }
 }

@@ -4,6 +4,7 @@ use jiff::SignedDuration;
 use serde_json::{Value, json};
 
 use super::{
+    custom,
     events::Row,
     meta, node,
     outline::{Entry, Line},
@@ -12,7 +13,7 @@ use super::{
     times::{ago, date},
     workload,
 };
-use crate::domain::{Kind, ObjectRef, Time};
+use crate::domain::{Kind, ObjectRef, Time, group_of, kind_name};
 
 /// How long the API server keeps events by default.
 const EVENT_LIFETIME: SignedDuration = SignedDuration::from_hours(1);
@@ -23,23 +24,25 @@ const JOB_FAILURES: [&str; 3] = [
     "PodFailurePolicy",
 ];
 /// Kinds that are not read, each with a field that only it has.
-const OTHER_KINDS: [(&str, &str); 5] = [
+const OTHER_KINDS: [(&str, &str); 7] = [
     ("Latest Version", "DeploymentConfig"),
     ("Requested Host", "Route"),
     ("Default backend", "Ingress"),
     ("Min replicas", "HorizontalPodAutoscaler"),
     ("Subsets", "Endpoints"),
+    ("Min available", "PodDisruptionBudget"),
+    ("Max unavailable", "PodDisruptionBudget"),
 ];
 
 /// The reason why a description was not read, or only in part.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum Problem {
     #[error("describe output of kind {0} is not read; use `-o yaml`")]
-    OtherKind(String),
+    OtherKind(&'static str),
     #[error("the data of a {0} is never read")]
     Confidential(&'static str),
     #[error(
-        "expected the describe output of a pod, PVC, PV, StorageClass, node, Service or workload"
+        "expected the describe output of a pod, PVC, PV, StorageClass, node, Service, workload or custom resource"
     )]
     UnknownKind,
     #[error(
@@ -50,20 +53,32 @@ pub(super) enum Problem {
     NoEvents,
 }
 
+impl Problem {
+    /// The kind of the object that was not read, as far as it is known.
+    pub(super) const fn kind(&self) -> &'static str {
+        match self {
+            Self::OtherKind(kind) | Self::Confidential(kind) => kind,
+            Self::NoContainers => Kind::Pod.as_str(),
+            Self::UnknownKind | Self::NoEvents => "Object",
+        }
+    }
+}
+
 /// An object as `describe` prints it.
 #[derive(Debug)]
 pub(crate) struct Description {
-    kind: Kind,
+    /// `None` for a custom resource, which names its kind.
+    kind: Option<Kind>,
     fields: Vec<Line>,
     /// `None` if the text ends before them.
     events: Option<Vec<Row>>,
 }
 
-/// Tells the kind, which is not printed, from the fields.
-fn kind_of(object: Entry<'_>) -> Result<Kind, Problem> {
+/// Tells the kind, which is not printed, from the fields. Returns `None` for a custom resource.
+pub(super) fn kind_of(object: Entry<'_>) -> Result<Option<Kind>, Problem> {
     let has = |key: &str| object.has(key);
     let replicas = object.child("Replicas").value;
-    let other = |kind: &str| Err(Problem::OtherKind(kind.into()));
+    let other = |kind| Err(Problem::OtherKind(kind));
     if let Some(data) = object.children().position(|child| child.text == "Data") {
         let is_typed = object
             .children()
@@ -75,8 +90,8 @@ fn kind_of(object: Entry<'_>) -> Result<Kind, Problem> {
             "ConfigMap"
         }));
     }
-    if has("API Version") {
-        return other(object.child("Kind").value);
+    if object.get("API Version").and(object.get("Kind")).is_some() {
+        return Ok(None);
     }
     if object
         .child("Controlled By")
@@ -108,22 +123,22 @@ fn kind_of(object: Entry<'_>) -> Result<Kind, Problem> {
     let found = signs
         .into_iter()
         .find_map(|(matches, kind)| matches.then_some(kind));
-    found.ok_or(Problem::UnknownKind)
+    match found.ok_or(Problem::UnknownKind)? {
+        Kind::Pod if pod::containers(object, "Containers").next().is_none() => {
+            Err(Problem::NoContainers)
+        }
+        kind => Ok(Some(kind)),
+    }
 }
 
 impl Description {
-    pub(super) fn new(section: Section) -> Result<Self, Problem> {
-        let object = Entry::root(&section.fields);
-        let kind = kind_of(object)?;
-        if kind == Kind::Pod && pod::containers(object, "Containers").next().is_none() {
-            return Err(Problem::NoContainers);
-        }
+    pub(super) fn new(kind: Option<Kind>, section: Section) -> Self {
         let parse = |rows: Vec<String>| rows.iter().filter_map(|row| Row::parse(row)).collect();
-        Ok(Self {
+        Self {
             kind,
             fields: section.fields,
             events: section.events.map(parse),
-        })
+        }
     }
 
     fn root(&self) -> Entry<'_> {
@@ -137,7 +152,16 @@ impl Description {
     /// The object that it describes.
     pub(crate) fn reference(&self) -> ObjectRef {
         let text = |key| self.root().get(key).unwrap_or_default();
-        ObjectRef::new(self.kind.as_str(), text("Namespace"), text("Name"))
+        let kind = match self.kind {
+            Some(kind) => kind.as_str().into(),
+            None => kind_name(text("Kind"), group_of(text("API Version"))),
+        };
+        ObjectRef::new(&kind, text("Namespace"), text("Name"))
+    }
+
+    /// Whether it shows when it was printed: the ages of its events count from then.
+    pub(crate) fn has_clock(&self) -> bool {
+        self.rows().any(|row| row.first.is_some())
     }
 
     /// The earliest time at which it can have been printed, if it has a date: no date lies ahead,
@@ -145,12 +169,14 @@ impl Description {
     pub(crate) fn printed_after(&self) -> Option<Time> {
         let object = self.root();
         let began = object.get("CreationTimestamp").or(object.get("Start Time"));
+        let began = began.or(object.child("Metadata").get("Creation Timestamp"));
         // A pod starts after it is scheduled, and a kubelet reports before it registers its node.
         let later = self
             .rows()
-            .filter(|row| row.reason != "FailedScheduling" && self.kind != Kind::Node);
+            .filter(|row| row.reason != "FailedScheduling" && self.kind != Some(Kind::Node));
         // Every start of a pod causes events, so if there are none, they have expired.
-        let has_expired = self.kind == Kind::Pod && self.events.as_ref().is_some_and(Vec::is_empty);
+        let has_expired =
+            self.kind == Some(Kind::Pod) && self.events.as_ref().is_some_and(Vec::is_empty);
         let age = later.filter_map(|row| row.first).max();
         let age = age.or(has_expired.then_some(EVENT_LIFETIME));
         let by_events = began.and_then(date).zip(age);
@@ -165,6 +191,11 @@ impl Description {
                     | "RenewTime"
                     | "Completed At"
                     | "Last Schedule Time"
+                    | "Creation Timestamp"
+                    | "Deletion Timestamp"
+                    | "Last Transition Time"
+                    | "Reconciled At"
+                    | "Finished At"
             )
         };
         let dates = self
@@ -181,12 +212,15 @@ impl Description {
 
     /// The manifests of the object and of what is printed with it. Ages count back from `now`.
     pub(crate) fn manifests(&self, now: Time) -> Vec<Value> {
-        let object = self.object(now);
+        let object = match self.kind {
+            Some(kind) => self.built_in(kind, now),
+            None => self.custom(now),
+        };
         let events = self.rows().enumerate();
         let mut all: Vec<_> = events
             .map(|(nth, row)| row.manifest(&object, nth, now))
             .collect();
-        if self.kind == Kind::Service {
+        if self.kind == Some(Kind::Service) {
             all.extend(service::endpoint_slice(self.root()));
         }
         all.push(object);
@@ -194,9 +228,19 @@ impl Description {
         all
     }
 
-    fn object(&self, now: Time) -> Value {
+    fn custom(&self, now: Time) -> Value {
+        let mut object = custom::object(&self.fields);
+        let mut metadata = meta::metadata(self.root(), now);
+        for (name, value) in object["metadata"].as_object().into_iter().flatten() {
+            metadata[name] = value.clone();
+        }
+        object["metadata"] = metadata;
+        object
+    }
+
+    fn built_in(&self, kind: Kind, now: Time) -> Value {
         let root = self.root();
-        let (version, mut object) = match self.kind {
+        let (version, mut object) = match kind {
             Kind::Pod => ("v1", pod::pod(root)),
             Kind::Node => ("v1", node::node(root)),
             Kind::Claim => ("v1", storage::claim(root)),
@@ -218,7 +262,7 @@ impl Description {
         let mut metadata = meta::metadata(root, now);
         if root.has("Pod Template") {
             let name = root.child("Name").value;
-            metadata["uid"] = meta::uid(self.kind.as_str(), root.get("Namespace"), name).into();
+            metadata["uid"] = meta::uid(kind.as_str(), root.get("Namespace"), name).into();
         }
         if root.get("IsDefaultClass") == Some("Yes") {
             metadata["annotations"]["storageclass.kubernetes.io/is-default-class"] = "true".into();
@@ -227,7 +271,7 @@ impl Description {
             metadata["creationTimestamp"] = json!(self.first_seen(now));
         }
         object["apiVersion"] = version.into();
-        object["kind"] = self.kind.as_str().into();
+        object["kind"] = kind.as_str().into();
         object["metadata"] = metadata;
         object
     }

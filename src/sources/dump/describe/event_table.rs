@@ -6,8 +6,8 @@ use serde_json::{Value, json};
 
 use super::{
     events::{Row, is_type, take_age},
-    outline::{between, take_word},
-    paste,
+    outline::{Entry, between, take_word},
+    paste::{self, Section},
 };
 use crate::{
     domain::{Kind, Time},
@@ -79,6 +79,19 @@ pub(crate) fn section(text: &str) -> Vec<PastedEvent> {
         row,
     };
     rows.into_iter().map(event).collect()
+}
+
+/// Returns the events of a description whose fields are not read.
+pub(super) fn of_description(kind: &str, section: &Section) -> Vec<PastedEvent> {
+    let object = Entry::root(&section.fields);
+    let rows = section.events.iter().flatten();
+    let event = |row| PastedEvent {
+        kind: kind.into(),
+        namespace: object.get("Namespace").map(str::to_owned),
+        name: object.child("Name").value.into(),
+        row,
+    };
+    rows.filter_map(|row| Row::parse(row)).map(event).collect()
 }
 
 /// Returns the kind, other than Pod, that events with this reason are about.

@@ -4,6 +4,8 @@
 //! inventory therefore records which objects are only described, and their kinds are not listed.
 
 mod container;
+mod custom;
+mod custom_fields;
 mod description;
 pub(super) mod event_table;
 mod events;
@@ -20,12 +22,15 @@ mod times;
 mod workload;
 
 pub(super) use description::Description;
-use description::Problem;
+use description::{Problem, kind_of};
+use event_table::PastedEvent;
 
 /// The contents of a text.
 #[derive(Debug, Default)]
 pub(super) struct Parsed {
     pub descriptions: Vec<Description>,
+    /// The events of the descriptions that were not read.
+    pub events: Vec<PastedEvent>,
     /// The descriptions that were not read, or only in part, each with the reason.
     pub skipped: Vec<String>,
 }
@@ -40,12 +45,17 @@ pub(super) fn parse(text: &str) -> Parsed {
         let name = section.fields.first().map_or("", outline::Line::value);
         let place = format!("the description of {name}");
         let is_cut_off = section.events.is_none();
-        let problem = match Description::new(section) {
-            Ok(description) => {
-                parsed.descriptions.push(description);
+        let problem = match kind_of(outline::Entry::root(&section.fields)) {
+            Ok(kind) => {
+                parsed.descriptions.push(Description::new(kind, section));
                 is_cut_off.then_some(Problem::NoEvents)
             }
-            Err(problem) => Some(problem),
+            Err(problem) => {
+                parsed
+                    .events
+                    .extend(event_table::of_description(problem.kind(), &section));
+                Some(problem)
+            }
         };
         let reason = problem.map(|problem| format!("{place}: {problem}"));
         parsed.skipped.extend(reason);

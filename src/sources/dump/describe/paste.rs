@@ -117,9 +117,11 @@ fn section(lines: &[Line], numbers: &[usize]) -> (Section, usize) {
         fields: vec![name],
         events: None,
     };
+    let mut is_custom = false;
     let mut at = 1;
     while let Some(line) = lines.get(at) {
         if line.indent <= margin {
+            is_custom |= line.key() == "API Version";
             if starts_description(&lines[at..]) || is_boundary(&line.text) {
                 break;
             }
@@ -130,7 +132,11 @@ fn section(lines: &[Line], numbers: &[usize]) -> (Section, usize) {
             }
         }
         let mut field = line.clone();
-        let further = message_lines(&lines[at..]);
+        let further = if is_custom {
+            &[]
+        } else {
+            message_lines(&lines[at..])
+        };
         for next in further {
             field.text.push('\n');
             field.text.push_str(&next.text);

@@ -97,10 +97,7 @@ fn what_is_not_read_is_reported_without_its_data() {
             format!("{head}\nData\n====\nNode: hunter2\nEvents:  <none>\n"),
             "ConfigMap",
         ),
-        (
-            format!("{head}API Version:  example.com/v1\nKind:  Widget\n"),
-            "Widget",
-        ),
+        (format!("{head}Requested Host:  shop.example\n"), "Route"),
         (
             CRASH.lines().map(str::trim).collect::<Vec<_>>().join("\n"),
             "indentation",

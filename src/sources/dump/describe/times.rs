@@ -4,10 +4,12 @@ use jiff::SignedDuration;
 
 use crate::domain::Time;
 
-/// Parses a date such as `Sat, 26 Dec 2026 12:43:39 +0000`. Go's zero time stands for none.
+/// Parses a date such as `Sat, 26 Dec 2026 12:43:39 +0000`, or one in RFC 3339. Go's zero time stands
+/// for none.
 pub(super) fn date(text: &str) -> Option<Time> {
     let parser = jiff::fmt::rfc2822::DateTimeParser::new();
-    let time = parser.parse_timestamp(text.trim()).ok()?;
+    let time = parser.parse_timestamp(text.trim());
+    let time = time.or_else(|_| text.trim().parse()).ok()?;
     (time > Time::UNIX_EPOCH).then_some(time)
 }
 

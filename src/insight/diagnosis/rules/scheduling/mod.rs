@@ -153,7 +153,8 @@ fn no_scheduler(cx: &mut Context<'_>, pod: &Pod, object: &ObjectRef) {
             confidence::POSSIBLE
         };
         let cause = causes::SCHEDULER_NOT_FOUND;
-        let facts = [("scheduler", name)];
+        // Every cluster has the default scheduler, although its pod is often not visible.
+        let facts = Vec::from_iter(custom.then_some(("scheduler", name)));
         let finding = Finding::new(cause, object, level)
             .evidence([named])
             .facts(&facts)
