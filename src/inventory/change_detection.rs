@@ -272,7 +272,7 @@ mod tests {
         Update::NodeUsage(vec![NodeUsage {
             node: "a".into(),
             cpu: Quantity::from_milli(cpu),
-            memory: Quantity::ZERO,
+            ..NodeUsage::default()
         }])
     }
 

@@ -63,7 +63,8 @@ impl Forecasts {
         let mut lines = Vec::new();
         for one in dated {
             let percent = one.share() * 100.0;
-            let text = format!("{}: {percent:.0}% used, {}", one.store, one.describe());
+            let age = one.age_remark();
+            let text = format!("{}: {percent:.0}% used{age}, {}", one.store, one.describe());
             let (warning, critical) = self.thresholds;
             let fill = Level::of(Some(one.share()), warning, critical);
             lines.push((one.level().max(fill), text, Some(one)));

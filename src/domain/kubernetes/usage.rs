@@ -11,6 +11,8 @@ pub struct NodeUsage {
     pub cpu: Quantity,
     /// Working set in bytes.
     pub memory: Quantity,
+    /// Time of the sample.
+    pub at: Option<Time>,
 }
 
 /// Total usage of all containers of a pod.

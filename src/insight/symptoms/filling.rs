@@ -13,7 +13,7 @@ pub(super) fn all(inventory: &Inventory, now: Time, found: &mut Vec<Symptom>) {
     for forecast in forecasts.take_while(|forecast| forecast.urgency() > Level::Ok) {
         let object = forecast.object(inventory);
         let is_fill =
-            |other: &&mut Symptom| other.object == object && other.what.ends_with("% full");
+            |other: &&mut Symptom| other.object == object && other.what.contains("% full");
         if let Some(existing) = found.iter_mut().find(is_fill) {
             existing.why = forecast.describe();
             continue;

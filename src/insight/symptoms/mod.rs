@@ -11,6 +11,7 @@ use self::types::symptom;
 use super::{
     Level, capacity,
     health::{crashes, drift, superseded},
+    trends::age_remark,
     upgrades::node_update,
     volumes::{
         guard::refusal::Refusal,
@@ -78,7 +79,7 @@ pub fn symptoms(inventory: &Inventory, profile: &Profile, now: Time) -> Vec<Symp
     found.extend(inventory.vms.iter().filter_map(|vm| vm_symptom(vm, now)));
     platform::all(inventory, now, &mut found);
     lost_volumes(inventory, &mut found);
-    full_volumes(inventory, profile, &mut found);
+    full_volumes(inventory, profile, now, &mut found);
     replaced_volumes(inventory, &mut found);
     deleted_volumes(inventory, &mut found);
     guests::all(inventory, profile, &mut found);
@@ -433,7 +434,7 @@ fn deleted_volumes(inventory: &Inventory, found: &mut Vec<Symptom>) {
     }));
 }
 
-fn full_volumes(inventory: &Inventory, profile: &Profile, found: &mut Vec<Symptom>) {
+fn full_volumes(inventory: &Inventory, profile: &Profile, now: Time, found: &mut Vec<Symptom>) {
     let bounds = &profile.thresholds;
     for (claim, usage) in inventory.volume_usage.iter() {
         let level = Level::of(
@@ -442,7 +443,11 @@ fn full_volumes(inventory: &Inventory, profile: &Profile, found: &mut Vec<Sympto
             bounds.storage_critical,
         );
         if level > Level::Ok {
-            let what = format!("{:.0}% full", usage.share().unwrap_or_default() * 100.0);
+            let age = age_remark(usage.at, now);
+            let what = format!(
+                "{:.0}% full{age}",
+                usage.share().unwrap_or_default() * 100.0
+            );
             // only the time of the measurement is known, not when the volume filled up
             found.push(symptom(level, Kind::Claim.at(claim), what));
         }

@@ -2,6 +2,7 @@
 
 use crate::{
     domain::{Time, seconds_between},
+    inventory::Inventory,
     text::age,
 };
 
@@ -16,6 +17,15 @@ pub(crate) fn age_remark(at: Option<Time>, now: Time) -> String {
         }
         _ => String::new(),
     }
+}
+
+/// Returns `usage sampled 5m ago` if the CPU and memory of the nodes and pods are that old. They are
+/// sampled together.
+pub(crate) fn old_usage(inventory: &Inventory, now: Time) -> Option<String> {
+    let samples = inventory.node_usage.values();
+    let oldest = samples.filter_map(|usage| usage.at).min()?;
+    (seconds_between(oldest, now) > SAMPLE_SECS)
+        .then(|| format!("usage sampled {} ago", age(Some(oldest), now)))
 }
 
 /// The samples that a trend rests on, with the time of the first.

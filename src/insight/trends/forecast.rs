@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Basis, fit, statistics::points};
+use super::{Basis, age_remark, fit, statistics::points};
 use crate::{
     domain::{
         CompactSort, FillHistory, Growth, Kind, ObjectRef, Outlook, PoolKey, StorageClass, Store,
@@ -18,6 +18,9 @@ const WARNING_DAYS: f64 = 7.0;
 const INCIDENT_DAYS: f64 = 4.0;
 /// A series has ended if three samples are missing, and at least this many seconds.
 const MAX_SAMPLE_AGE: f64 = 1800.0;
+
+/// Seconds after which the history from Prometheus has surely been read again.
+const HISTORY_DELAY: f64 = 600.0;
 
 /// The forecast for one PVC or pool.
 #[derive(Clone, Debug, PartialEq)]
@@ -78,6 +81,16 @@ impl FillForecast {
     /// Returns the used fraction of the usable space.
     pub(crate) fn share(&self) -> f64 {
         self.growth.used as f64 / self.growth.capacity as f64
+    }
+
+    /// Returns ` (5m ago)` if its last sample should have been followed by another, and else nothing.
+    pub(crate) fn age_remark(&self) -> String {
+        let age = self.now.duration_since(self.growth.until).as_secs_f64();
+        let is_due = match self.basis {
+            Basis::Own(_) => true,
+            Basis::Prometheus(_) => age > self.growth.interval + HISTORY_DELAY,
+        };
+        age_remark(is_due.then_some(self.growth.until), self.now)
     }
 
     /// Returns `full in 6 days`, `full`, `not filling` or `not enough history`.

@@ -10,6 +10,6 @@ mod statistics;
 #[cfg(test)]
 pub(crate) mod tests;
 
-pub(crate) use basis::{Basis, age_remark};
+pub(crate) use basis::{Basis, age_remark, old_usage};
 pub(crate) use forecast::{FillForecast, class_forecasts, forecast, forecasts, lvm_forecasts};
 pub(crate) use load::{NodeLoad, node_load};

@@ -9,7 +9,10 @@ use crate::{
         Conditions, Container, ContainerState, ContainerStatus, Kind, Pod, PodRow, PodSpec,
         ResourceList,
     },
-    insight::capacity::{Compute, Level, Utilization},
+    insight::{
+        capacity::{Compute, Level, Utilization},
+        trends::old_usage,
+    },
     text,
     tui::{
         detail::builder::Lines,
@@ -155,6 +158,9 @@ impl Lines<'_> {
         for resource in Compute::ALL {
             let usage = Utilization::of_pod(self.inventory, pod, resource);
             self.field_at(resource.as_str(), usage.describe(), usage.level());
+        }
+        if let Some(age) = old_usage(self.inventory, self.now) {
+            self.note(age, Level::Warning);
         }
         if let Some(node) = &pod.node {
             self.link("node", "Node", "", node);

@@ -77,6 +77,16 @@ fn fill(source: &TableData<'_>, claim: &Claim) -> (Option<f64>, Level) {
     (share, level)
 }
 
+fn used_cell<'a>(source: &TableData<'a>, claim: &'a Claim) -> Cell<'a> {
+    let mut cell = percent_cell(fill(source, claim));
+    if let Some(usage) = source.inventory.volume_usage.get(&claim.meta.key) {
+        cell.text
+            .to_mut()
+            .push_str(&age_remark(usage.at, source.now));
+    }
+    cell
+}
+
 fn claim_forecast(source: &TableData<'_>, claim: &Claim) -> Option<FillForecast> {
     forecast(source, &Store::Claim(claim.meta.key.clone()))
 }
@@ -113,7 +123,7 @@ pub(super) static CLAIMS: TableSpec<Claim> = TableSpec {
                 claim.capacity
             })
         }),
-        ColumnSpec::<Claim>::number("USED", |source, claim| percent_cell(fill(source, claim))),
+        ColumnSpec::<Claim>::number("USED", used_cell),
         ColumnSpec::<Claim>::since("FORECAST", |source, claim| {
             forecast_cell(claim_forecast(source, claim))
         })

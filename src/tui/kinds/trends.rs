@@ -85,9 +85,10 @@ impl Lines<'_> {
         for forecast in forecasts {
             let used = percent(Some(forecast.share()));
             let text = format!(
-                "{}: {} used, {}",
+                "{}: {} used{}, {}",
                 forecast.store,
                 used.trim(),
+                forecast.age_remark(),
                 forecast.describe()
             );
             self.field_at("forecast", text, forecast.level());

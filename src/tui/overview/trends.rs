@@ -11,7 +11,7 @@ use crate::{
     insight::{
         Level,
         capacity::NodeCapacity,
-        trends::{FillForecast, node_load},
+        trends::{FillForecast, age_remark, node_load},
     },
     text::{age, clean, pad, percent},
     tui::{
@@ -119,12 +119,16 @@ pub(super) fn forecast_line(app: &App, forecast: &FillForecast, width: usize) ->
         Span::styled(format!(" {symbol} "), style),
         Span::styled(name, theme.name(level)),
     ];
-    let used = if width < 50 {
-        String::new()
+    let age = measured.map_or_else(
+        || forecast.age_remark(),
+        |usage| age_remark(usage.at, app.now),
+    );
+    let summary = forecast.summary();
+    let text = if width < 50 {
+        summary + &age
     } else {
-        format!("{} used, ", percent(share).trim())
+        format!("{} used{age}, {summary}", percent(share).trim())
     };
-    let text = used + &forecast.summary();
     let right = vec![Span::styled(text, theme.level(level))];
     PaneLine::about(spread(left, right, width), forecast.object(&app.inventory)).at(level)
 }

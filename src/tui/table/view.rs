@@ -16,6 +16,7 @@ use super::{
 use crate::{
     domain::{Freshness, ObjectRef, counted},
     insight::capacity::Level,
+    insight::trends::old_usage,
     inventory::SourceId,
     text::{clean, fit, pack},
     tui::{
@@ -300,6 +301,9 @@ fn title(app: &App, table: &TableScreen, freshness: &Freshness) -> String {
     }
     match table.view {
         TableId::Alerts => title.push_str(&alerts::status::counts(app)),
+        TableId::Nodes | TableId::Pods | TableId::Containers | TableId::Namespaces => {
+            title.extend(old_usage(&app.inventory, app.now).map(|age| format!(" · {age}")));
+        }
         TableId::Findings if table.scope.is_empty() => title.push_str(&policy::counts(app)),
         _ => {}
     }

@@ -13,7 +13,10 @@ use crate::{
     },
     context::Ctx,
     domain::{Kind, Text},
-    insight::capacity::{self, CapacityOverview, Forecast, Level, Verdict, WorkloadRequest},
+    insight::{
+        capacity::{self, CapacityOverview, Forecast, Level, Verdict, WorkloadRequest},
+        trends::old_usage,
+    },
     output::{
         exit::Exit,
         print::{complain, say},
@@ -101,6 +104,11 @@ fn show_overview(format: OutputFormat, ctx: &Ctx, snapshot: &Snapshot) -> Exit {
             json::overview(&overview, &forecasts, context, snapshot.now, &ctx.profile),
             snapshot,
         ),
+    }
+    if format != OutputFormat::Json
+        && let Some(age) = old_usage(&snapshot.inventory, snapshot.now)
+    {
+        say!("\nNote: {age}.");
     }
     exit(overview.level(&ctx.profile).max(forecasts.urgency()))
 }

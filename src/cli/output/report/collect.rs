@@ -18,6 +18,7 @@ use crate::{
         alerts::Alerts,
         capacity,
         incidents::{Incident, Scan, Severity},
+        trends::old_usage,
     },
     inventory::{DumpSummary, Inventory, Part, ReadRecord, SourceId, SourceState},
     output::exit::Exit,
@@ -69,6 +70,9 @@ pub(crate) struct Report {
     /// What was read and what was not, if the source is a dump.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub dump: Option<DumpSummary>,
+    /// The age of the nodes' usage, if it is not current.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub old_usage: Option<String>,
 }
 
 /// A source and its state.
@@ -154,8 +158,9 @@ impl Report {
     /// `unread`.
     pub(crate) fn coverage_lines(&self) -> Vec<String> {
         let incidents = self.troubles.len();
+        let is_complete = self.scope.record.is_complete() && self.scope.of_unknown_age == 0;
         let summary = match &self.namespace {
-            Some(_) if self.scope.checked > 0 && self.scope.record.is_complete() => format!(
+            Some(_) if self.scope.checked > 0 && is_complete => format!(
                 "{} in this namespace; {} checked in total.",
                 if incidents == 0 {
                     "No incidents".into()
@@ -168,6 +173,7 @@ impl Report {
         };
         let mut lines = vec![summary];
         lines.extend(self.scope.not_checked_lines(&self.unread));
+        lines.extend(self.old_usage.iter().map(|age| format!("Note: {age}.")));
         lines.extend(self.dump.as_ref().map(DumpSummary::read_line));
         lines
     }
@@ -193,7 +199,7 @@ impl Report {
             Exit::Unreadable
         } else if self.troubles.iter().any(|incident| incident.critical) {
             Exit::Critical
-        } else if self.is_blind {
+        } else if self.is_blind || self.troubles.is_empty() && self.scope.of_unknown_age > 0 {
             Exit::Unreadable
         } else if self.troubles.is_empty() {
             Exit::Healthy
@@ -260,6 +266,7 @@ pub(crate) fn report(
         not_read: reads::unanswered_json(inventory),
         is_blind: no_pods.is_some() || !inventory.usage_failures().is_empty(),
         dump: inventory.dump_summary().cloned(),
+        old_usage: old_usage(inventory, snapshot.now),
         scope,
     }
 }

@@ -15,6 +15,7 @@ use crate::{
             patch::patch,
             pvc_users::{is_used, mounts_claim, used_by_databases},
         },
+        trends::age_remark,
         volumes::{
             backup::{BackupStatus, Backups},
             guard,
@@ -313,8 +314,9 @@ fn nearly_full(cx: &PolicyContext<'_>, usage: &VolumeUsage) -> Option<Finding> {
         }
     };
     let quote = format!(
-        "{:.0}% used: {} of {}",
+        "{:.0}% used{}: {} of {}",
         share * 100.0,
+        age_remark(usage.at, cx.now),
         bytes(usage.used),
         bytes(usage.capacity)
     );

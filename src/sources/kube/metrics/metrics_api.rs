@@ -13,6 +13,9 @@ use crate::sources::kube::wire::null;
 pub(in crate::sources::kube) struct MetricsItem<'a> {
     #[serde(borrow)]
     pub metadata: MetricsMeta<'a>,
+    /// The time of the sample.
+    #[serde(borrow, default, deserialize_with = "null")]
+    pub timestamp: Cow<'a, str>,
     /// Set for nodes.
     #[serde(borrow, default)]
     pub usage: Option<Usage<'a>>,

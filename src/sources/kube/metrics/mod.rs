@@ -179,6 +179,7 @@ fn node_usage(node: MetricsItem<'_>, names: &mut Interner) -> NodeUsage {
         node: names.text(&node.metadata.name),
         cpu: amount(&usage.cpu),
         memory: amount(&usage.memory),
+        at: node.timestamp.parse().ok(),
     }
 }
 

@@ -12,11 +12,12 @@ use crate::{
         capacity::{class_grid, loss_lines, mark, node_grid},
         report::print::title,
     },
-    domain::{CompactSort, Key, counted},
+    domain::{CompactSort, VolumeUsage, counted},
     insight::{
         Level,
         capacity::{NodeCapacity, Share},
         incidents::Severity,
+        trends::age_remark,
         volumes::backup::Gaps,
     },
     text::bytes,
@@ -176,21 +177,23 @@ fn storage(page: &mut Page, overview: &Overview<'_>) {
     page.put("h2", "", "Storage");
     page.grid(&grid);
     let limits = &overview.profile.thresholds;
-    let mut full: Vec<(f64, &Key, u64)> = overview
+    let mut full: Vec<(f64, &VolumeUsage)> = overview
         .inventory
         .volume_usage
         .values()
-        .filter_map(|usage| Some((usage.share()?, &usage.claim, usage.capacity)))
+        .filter_map(|usage| Some((usage.share()?, usage)))
         .filter(|(share, ..)| *share >= limits.storage_warning)
         .collect();
     full.compact_sort_by(|(a, ..), (b, ..)| b.total_cmp(a));
-    for (share, claim, size) in full {
+    for (share, usage) in full {
         let level = Level::of(Some(share), limits.storage_warning, limits.storage_critical);
         let percent = share * 100.0;
         let text = format!(
-            "{} {claim}: {percent:.0}% of {} full",
+            "{} {}: {percent:.0}% of {} full{}",
             mark(level),
-            bytes(size)
+            usage.claim,
+            bytes(usage.capacity),
+            age_remark(usage.at, overview.now)
         );
         page.put("p", level.as_str(), &text);
     }

@@ -8,7 +8,7 @@ use crate::{
             causes, confidence,
             engine::{comparison::Comparison, context::Context, findings::Finding, signal::field},
         },
-        trends::{self, Basis},
+        trends,
     },
 };
 
@@ -31,10 +31,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, store: &Store, object: &ObjectRef) -
     };
     let used = bytes(growth.used);
     let capacity = bytes(growth.capacity);
-    let age = match forecast.basis {
-        Basis::Own(_) => trends::age_remark(Some(growth.until), cx.input.now),
-        Basis::Prometheus(_) => String::new(),
-    };
+    let age = forecast.age_remark();
     let text = format!("{used} of {capacity} used{age}: {}", forecast.describe());
     let facts = [("store", &*store.to_string()), ("forecast", &*summary)];
     let usage = field(object, "usage history", text);
