@@ -175,7 +175,9 @@ pub(crate) fn markdown(located: &Located) -> String {
             let _ = write!(out, "\n{}", markdown::block("yaml", patch.lines()));
         }
     }
-    out.push_str("\n## Scores\n\n| namespace | score |\n|---|---:|\n");
+    if !evaluation.score.is_empty() {
+        out.push_str("\n## Scores\n\n| namespace | score |\n|---|---:|\n");
+    }
     for (name, score) in scores(evaluation) {
         let _ = writeln!(out, "| {} | {score} |", markdown::text(name));
     }

@@ -26,6 +26,21 @@ impl PolicyContext<'_> {
         self.finding(id, severity, workload.kind.as_str(), workload.meta)
     }
 
+    /// Points a finding about a pod that stands in for its controller to that controller. A patch of the
+    /// pod would not last.
+    pub(super) fn refer_to_controller(&self, finding: &mut Finding) {
+        let place = &finding.object;
+        let pod = self.inventory.pods.find(&place.namespace, &place.name);
+        let pod = pod.filter(|_| place.kind == Kind::Pod.as_str());
+        if let Some(owner) = pod.and_then(|pod| pod.meta.controller()) {
+            finding.fix.patch = None;
+            finding.evidence.push(PolicyEvidence {
+                at: "metadata.ownerReferences".into(),
+                quote: format!("checked in place of {} {}", owner.kind, owner.name),
+            });
+        }
+    }
+
     /// Creates a finding about a namespace, whose Namespace object may not be in the inventory.
     pub(super) fn namespace_finding(&self, id: &str, severity: Severity, name: &str) -> Finding {
         let kind = Kind::Namespace.as_str();

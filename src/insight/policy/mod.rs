@@ -21,6 +21,7 @@ mod read_failure;
 mod read_gaps;
 mod rules;
 mod score;
+mod skipped;
 mod storage_classes;
 mod suppress;
 mod workload;
@@ -67,7 +68,7 @@ pub struct Question<'a> {
 pub struct Evaluation {
     /// Findings, worst first.
     pub findings: Vec<Finding>,
-    /// The compliance score of each namespace, from 0 to 100.
+    /// The compliance score of each namespace, from 0 to 100. One that was skipped has none.
     pub score: BTreeMap<Text, u8>,
     /// Rules that could not be evaluated.
     pub not_judged: Vec<Unjudged>,
@@ -145,7 +146,10 @@ pub fn judge(input: &Question<'_>) -> Evaluation {
         }
         finding.suppressed = suppress::accepted(suppressions, finding, now);
     }
-    let findings = merged(findings);
+    let mut findings = merged(findings);
+    for finding in &mut findings {
+        cx.refer_to_controller(finding);
+    }
     let mut not_judged = read_gaps.not_checked(&profile.policy.off);
     not_judged.extend(undescribed);
     not_judged.extend(rules::guests::not_checked(&cx));
@@ -153,18 +157,18 @@ pub fn judge(input: &Question<'_>) -> Evaluation {
     if inventory.is_unapplied() {
         not_judged.push(needs_cluster::not_checked(&profile.policy.off));
     }
-    let summary = inventory.dump_summary().into_iter();
-    let skipped = summary.flat_map(|summary| &summary.skipped);
-    not_judged.extend(skipped.map(|skipped| Unjudged {
-        why: skipped.describe(),
-        rules: Vec::new(),
-    }));
-    Evaluation {
+    let mut evaluation = Evaluation {
         score: score::scores(&cx, &findings),
         findings,
         not_judged,
         absent: read_gaps.absent,
+    };
+    evaluation.skip_unread_workloads(&cx);
+    let summary = inventory.dump_summary().into_iter();
+    for skipped in summary.flat_map(|summary| &summary.skipped) {
+        evaluation.skip_file(&skipped.file, skipped.describe());
     }
+    evaluation
 }
 
 /// Merges findings into one for each rule and object, worst first.

@@ -21,3 +21,14 @@ pub(super) enum Reliable {
     /// All findings, although some may be missing.
     All,
 }
+
+impl ReadGap {
+    /// Whether enough of a namespace was read.
+    pub(super) fn spares(&self, namespace: &Text) -> bool {
+        match &self.reliable {
+            Reliable::Nothing => false,
+            Reliable::In(namespaces) => namespaces.contains(namespace),
+            Reliable::All => true,
+        }
+    }
+}

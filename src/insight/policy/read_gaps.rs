@@ -82,11 +82,7 @@ impl ReadGaps {
             &object.namespace
         };
         let unread = self.by_rule.get(id).into_iter().flatten();
-        unread.into_iter().all(|gap| match &gap.reliable {
-            Reliable::Nothing => false,
-            Reliable::In(namespaces) => namespaces.contains(namespace),
-            Reliable::All => true,
-        })
+        unread.into_iter().all(|gap| gap.spares(namespace))
     }
 
     /// Returns the rules that could not be evaluated, grouped by reason. Disabled rules are
@@ -113,7 +109,7 @@ impl ReadGaps {
     }
 }
 
-fn read_gap(inventory: &Inventory, kind: Kind) -> Option<ReadGap> {
+pub(super) fn read_gap(inventory: &Inventory, kind: Kind) -> Option<ReadGap> {
     let denied = |denial: &Denial| format!("forbidden: cannot {} {}", denial.verb, denial.resource);
     let whole_kind = |reason: String| {
         Some(ReadGap {

@@ -13,9 +13,11 @@ use crate::{
     inventory::Inventory,
 };
 
-/// A pod controller, or a pod without one.
+/// A pod controller, or a pod that is checked by itself.
 pub(super) struct PolicyWorkload<'a> {
     pub kind: Kind,
+    /// The kind whose rules apply: that of its controller, if it is checked in the controller's place.
+    pub role: Kind,
     pub meta: &'a Meta,
     pub spec: &'a PodSpec,
     /// Labels of its pods, if known.
@@ -64,7 +66,7 @@ impl<'a> PolicyWorkload<'a> {
 
     /// Whether it is long-running, that is, not a Job or CronJob.
     pub(super) const fn is_long_running(&self) -> bool {
-        !matches!(self.kind, Kind::Job | Kind::CronJob)
+        !matches!(self.role, Kind::Job | Kind::CronJob)
     }
 
     /// Returns the path to a field of the pod spec.
@@ -129,8 +131,8 @@ impl<'a> PolicyWorkload<'a> {
     }
 }
 
-/// Returns all workloads in the namespaces in scope. A pod or ReplicaSet that has an owner, and a
-/// Job of a CronJob, count as part of their owner.
+/// Returns all workloads in the namespaces in scope. A pod, a ReplicaSet or a Job counts as part of
+/// its owner if that has a pod template and was read. Otherwise it is checked in the owner's place.
 pub(super) fn workloads<'a>(
     inventory: &'a Inventory,
     in_scope: impl Fn(&str) -> bool,
@@ -141,9 +143,17 @@ pub(super) fn workloads<'a>(
     for workload in &mut all {
         let namespace = &workload.meta.key.namespace;
         let name = &workload.meta.key.name;
-        let own = pods.remove(&(namespace.clone(), workload.kind, name.clone()));
+        let own = pods.remove(&(
+            namespace.clone(),
+            workload.kind.as_str().into(),
+            name.clone(),
+        ));
         workload.pods = own.unwrap_or_default();
     }
+    all.extend(
+        pods.into_iter()
+            .flat_map(|((_, kind, _), pods)| stand_ins(inventory, Kind::parse(&kind), &pods)),
+    );
     let bare_pods = inventory.pods.iter();
     let bare_pods =
         bare_pods.filter(|pod| in_scope(&pod.meta.key.namespace) && pod.meta.owners.is_empty());
@@ -155,6 +165,54 @@ pub(super) fn workloads<'a>(
     all
 }
 
+/// Returns the pods that are checked in place of a controller: the newest for each set of containers.
+fn stand_ins<'a>(
+    inventory: &Inventory,
+    controller: Option<Kind>,
+    pods: &[&'a Pod],
+) -> Vec<PolicyWorkload<'a>> {
+    let role = match controller {
+        Some(Kind::ReplicaSet) => Kind::Deployment,
+        // A static pod belongs on its node.
+        Some(Kind::Node) => Kind::DaemonSet,
+        Some(kind @ (Kind::Deployment | Kind::StatefulSet | Kind::DaemonSet | Kind::Job)) => kind,
+        _ => Kind::Pod,
+    };
+    // In a cluster, these are what is left of a controller that is gone or done.
+    let is_over = |pod: &Pod| pod.is_finished() || pod.meta.deleting.is_some();
+    let mut alike: BTreeMap<Vec<&Text>, Vec<&'a Pod>> = BTreeMap::new();
+    for pod in pods {
+        if !pod.meta.holds_vm_disks() && (inventory.is_dump() || !is_over(pod)) {
+            let names = pod.spec.containers.iter().map(|container| &container.name);
+            alike.entry(names.collect()).or_default().push(pod);
+        }
+    }
+    let stand_in = |pods: Vec<&'a Pod>| {
+        let pod = *pods.iter().max_by_key(|pod| pod.meta.created.time())?;
+        Some(PolicyWorkload {
+            role,
+            labels: Some(&pod.meta.labels),
+            pods,
+            ..new_workload(Kind::Pod, &pod.meta, &pod.spec, 1)
+        })
+    };
+    alike.into_values().filter_map(stand_in).collect()
+}
+
+/// Returns the owner of a ReplicaSet or a Job, if it is a Deployment or a CronJob that was read.
+fn template_owner<'m>(inventory: &Inventory, meta: &'m Meta) -> Option<&'m Owner> {
+    let mut owners = meta.owners.iter();
+    owners.find(|owner| has_template(inventory, &owner.kind, meta.namespace(), &owner.name))
+}
+
+fn has_template(inventory: &Inventory, kind: &str, namespace: &str, name: &str) -> bool {
+    match kind {
+        "Deployment" => inventory.deployments.find(namespace, name).is_some(),
+        "CronJob" => inventory.cron_jobs.find(namespace, name).is_some(),
+        _ => false,
+    }
+}
+
 /// Creates a workload without pod labels or annotations. The caller fills in its pods.
 const fn new_workload<'a>(
     kind: Kind,
@@ -164,6 +222,7 @@ const fn new_workload<'a>(
 ) -> PolicyWorkload<'a> {
     PolicyWorkload {
         kind,
+        role: kind,
         meta,
         spec,
         labels: None,
@@ -187,9 +246,12 @@ fn replicated_workloads<'a>(
         .into_iter()
         .flat_map(|table| table.iter())
         .filter(|workload| {
-            in_scope(&workload.meta.key.namespace)
-                && !workload.meta.runs_vm()
-                && (workload.kind.kind() != Kind::ReplicaSet || workload.meta.owners.is_empty())
+            let meta = &workload.meta;
+            // One without replicas is an earlier revision.
+            let is_part = workload.kind.kind() == Kind::ReplicaSet
+                && !meta.owners.is_empty()
+                && (workload.desired == 0 || template_owner(inventory, meta).is_some());
+            in_scope(&meta.key.namespace) && !meta.runs_vm() && !is_part
         });
     selected
         .map(|workload| {
@@ -199,6 +261,10 @@ fn replicated_workloads<'a>(
                 _ => workload.desired,
             };
             PolicyWorkload {
+                role: match workload.kind.kind() {
+                    Kind::ReplicaSet if !workload.meta.owners.is_empty() => Kind::Deployment,
+                    kind => kind,
+                },
                 labels: Some(&workload.template_labels),
                 annotations: Some(&workload.template_annotations),
                 ..new_workload(
@@ -223,10 +289,11 @@ fn job_workloads<'a>(
             let replicas = i32::from(!cron_job.suspended);
             new_workload(Kind::CronJob, &cron_job.meta, &cron_job.template, replicas)
         });
-    let is_cron_job = |owner: &Owner| &*owner.kind == "CronJob";
     let jobs = inventory.jobs.iter();
     let jobs = jobs
-        .filter(|job| in_scope(&job.meta.key.namespace) && !job.meta.owners.iter().any(is_cron_job))
+        .filter(|job| {
+            in_scope(&job.meta.key.namespace) && template_owner(inventory, &job.meta).is_none()
+        })
         .map(|job| {
             let ended = job.finished.is_some();
             let replicas = if ended { 0 } else { job.parallelism };
@@ -235,9 +302,10 @@ fn job_workloads<'a>(
     cron_jobs.chain(jobs).collect()
 }
 
-type Controller = (Text, Kind, Text);
+/// Namespace, kind and name.
+type Controller = (Text, Text, Text);
 
-/// Groups pods by their top-level controller. A dump may lack the intermediate ReplicaSet or Job,
+/// Groups pods by the highest controller that was read. A dump may lack the intermediate ReplicaSet or Job,
 /// so the owner is then derived from that object's name, which is the owner's name plus a suffix.
 fn pods_by_controller<'a>(
     inventory: &'a Inventory,
@@ -253,47 +321,25 @@ fn pods_by_controller<'a>(
             continue;
         };
         let namespace = &pod.meta.key.namespace;
-        let above = |meta: Option<&Meta>, kind: Kind, above: Kind| match meta {
-            Some(meta) => match meta
-                .owners
-                .iter()
-                .find(|owner_ref| *owner_ref.kind == *above.as_str())
-            {
-                Some(top) => (above, top.name.clone()),
-                None => (kind, owner.name.clone()),
-            },
-            None => {
-                let exists = match above {
-                    Kind::Deployment => inventory
-                        .deployments
-                        .find(namespace, stem(&owner.name))
-                        .is_some(),
-                    _ => inventory
-                        .cron_jobs
-                        .find(namespace, stem(&owner.name))
-                        .is_some(),
-                };
-                if exists {
-                    (above, stem(&owner.name).into())
-                } else {
-                    (kind, owner.name.clone())
-                }
+        let above = |meta: Option<&Meta>, kind: &str| match meta {
+            Some(meta) => {
+                template_owner(inventory, meta).map(|top| (top.kind.clone(), top.name.clone()))
             }
+            None => has_template(inventory, kind, namespace, stem(&owner.name))
+                .then(|| (kind.into(), stem(&owner.name).into())),
         };
-        let (kind, name) = match &*owner.kind {
+        let top: Option<(Text, Text)> = match &*owner.kind {
             "ReplicaSet" => {
                 let set = inventory.replica_sets.find(namespace, &owner.name);
-                above(set.map(|set| &set.meta), Kind::ReplicaSet, Kind::Deployment)
+                above(set.map(|set| &set.meta), "Deployment")
             }
             "Job" => {
                 let job = inventory.jobs.find(namespace, &owner.name);
-                above(job.map(|job| &job.meta), Kind::Job, Kind::CronJob)
+                above(job.map(|job| &job.meta), "CronJob")
             }
-            other => match Kind::parse(other) {
-                Some(kind) => (kind, owner.name.clone()),
-                None => continue,
-            },
+            _ => None,
         };
+        let (kind, name) = top.unwrap_or_else(|| (owner.kind.clone(), owner.name.clone()));
         all.entry((namespace.clone(), kind, name))
             .or_default()
             .push(pod);

@@ -8,7 +8,7 @@ use serde_json::Value;
 use super::{Manifests, manifest::Manifest};
 use crate::{
     domain::{Kind, ObjectRef, declared::manifest::kind, edit::FieldPath},
-    insight::policy::{Evaluation, Extras, Finding, Unjudged},
+    insight::policy::{Evaluation, Extras, Finding},
     inventory::Inventory,
     sources::dump,
 };
@@ -84,11 +84,9 @@ impl Manifests {
             }
             evaluation = result;
         }
-        let unread = self.skipped.iter().map(|skipped| Unjudged {
-            why: format!("{}: {}", skipped.file, skipped.why),
-            rules: Vec::new(),
-        });
-        evaluation.not_judged.extend(unread);
+        for skipped in &self.skipped {
+            evaluation.skip_file(&skipped.file, format!("{}: {}", skipped.file, skipped.why));
+        }
         let sources;
         (evaluation.findings, sources) = found.into_values().flatten().unzip();
         Located {

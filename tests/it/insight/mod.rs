@@ -2,4 +2,5 @@
 
 mod capacity;
 mod policy;
+mod policy_scope;
 mod timeline;

@@ -16,7 +16,7 @@ pub(super) fn find(cx: &PolicyContext<'_>) -> Vec<Finding> {
     let apps = cx
         .workloads
         .iter()
-        .filter(|workload| workload.kind != Kind::DaemonSet);
+        .filter(|workload| workload.role != Kind::DaemonSet);
     apps.filter_map(|workload| pinned(cx, workload)).collect()
 }
 

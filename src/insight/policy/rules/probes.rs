@@ -16,7 +16,7 @@ pub(super) fn find(cx: &PolicyContext<'_>) -> Vec<Finding> {
     let mut found = Vec::new();
     for workload in &cx.workloads {
         if matches!(
-            workload.kind,
+            workload.role,
             Kind::Deployment | Kind::StatefulSet | Kind::DaemonSet
         ) {
             for container in &workload.spec.containers {

@@ -17,7 +17,7 @@ const COMMANDS: [(&str, &[&str]); 10] = [
     ("diagnose", &["text", "markdown"]),
     ("diagnose pod/web", &["text", "markdown"]),
     ("report", &["text", "markdown", "html"]),
-    ("policy -n other", &["text", "markdown"]),
+    ("policy", &["text", "markdown"]),
     ("capacity", &["text", "markdown"]),
     ("capacity --what-if 1/1Gi", &["text", "markdown"]),
     ("capacity --lose n2", &["text", "markdown"]),
