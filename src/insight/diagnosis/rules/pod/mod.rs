@@ -41,7 +41,7 @@ use crate::{
 };
 
 /// Seconds after which a starting pod with no findings and no warnings counts as failing.
-const START_GRACE: i64 = 600;
+const START_GRACE: i64 = 300;
 
 /// Examines a pod. Returns whether it is failing.
 pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod) -> bool {

@@ -6,11 +6,14 @@ use super::{
 };
 use crate::{
     domain::{Kind, VolumeSource},
-    insight::diagnosis::{
-        causes, confidence,
-        engine::{context::Context, signal::field},
-        logs::error_text::{Errno, has_word},
-        lookup::mounts::{self, Mounted},
+    insight::{
+        diagnosis::{
+            causes, confidence,
+            engine::{context::Context, signal::field},
+            logs::error_text::{Errno, has_word},
+            lookup::mounts::{self, Mounted},
+        },
+        volumes::fs_group,
     },
 };
 
@@ -64,7 +67,10 @@ pub(super) fn resolve(cx: &Context<'_>, failure: &Failure<'_>) -> Option<Lead> {
             turned_read_only(&only_storage(failure)?, confidence::LIKELY)?
         }
         (Some(Errno::NoSpace), _) => full(failure, path?, mounted)?,
-        (_, Some((path, mounted))) if is_refused || is_matched => denied(failure, path, &mounted),
+        (_, Some((path, mounted))) if is_refused || is_matched => {
+            let gets_group = fs_group::applies(cx.inventory(), failure.pod, &mounted.mount.volume);
+            denied(failure, path, &mounted).with_some("gets_group", gets_group)
+        }
         _ if is_matched => denied_elsewhere(failure, path, is_refused),
         _ => return None,
     };
