@@ -1,11 +1,11 @@
 //! Finds the NetworkPolicies that shut OpenShift's router out of the pods behind a Route or an Ingress.
 
-use std::collections::BTreeSet;
+use std::{collections::BTreeSet, net::IpAddr};
 
 use super::{CheckKind, ObjectResult, Syncs};
 use crate::{
     domain::{
-        BeforeAfter, Key, Kind, Labels, NetworkPolicy, ObjectRef, Peer,
+        BeforeAfter, Key, Kind, Labels, NetworkPolicy, ObjectRef, Peer, Pod,
         declared::manifest::namespace, installation::OPENSHIFT_GITOPS, label,
     },
     inventory::Inventory,
@@ -22,6 +22,20 @@ const HOST_NAMESPACE: &str = "openshift-host-network";
 struct Blocked {
     route: ObjectRef,
     policy: ObjectRef,
+}
+
+fn routers(inventory: &Inventory) -> impl Iterator<Item = &Pod> {
+    let pods = inventory.pods.in_namespace(ROUTER_NAMESPACE);
+    pods.map(|pod| &**pod)
+        .filter(|pod| pod.meta.name().starts_with("router-"))
+}
+
+/// Returns the addresses that the routers connect from, if all are known. The network plugin chooses
+/// that of a router with `hostNetwork`.
+fn addresses(inventory: &Inventory) -> Option<Vec<IpAddr>> {
+    let address = |pod: &Pod| pod.ip.parse().ok().filter(|_| !pod.spec.host_network);
+    let all: Vec<IpAddr> = routers(inventory).map(address).collect::<Option<_>>()?;
+    (!all.is_empty()).then_some(all)
 }
 
 /// Returns the labels of the namespaces that a router may connect from.
@@ -43,9 +57,7 @@ fn origins(inventory: &Inventory) -> Vec<Labels> {
                 Labels::new(pairs)
             })
     };
-    let routers = inventory.pods.in_namespace(ROUTER_NAMESPACE);
-    let mut names: BTreeSet<&str> = routers
-        .filter(|pod| pod.meta.name().starts_with("router-"))
+    let mut names: BTreeSet<&str> = routers(inventory)
         .map(|pod| {
             if pod.spec.host_network {
                 HOST_NAMESPACE
@@ -89,9 +101,10 @@ fn blocked(inventory: &Inventory, within: &str) -> BTreeSet<Blocked> {
         return BTreeSet::new();
     }
     let origins = origins(inventory);
-    // Whether an `ipBlock` covers the router depends on its addresses.
+    let addresses = addresses(inventory);
     let may_be_router = |peer: &Peer| {
-        !peer.cidr.is_empty()
+        let covers = |all: &Vec<IpAddr>| all.iter().any(|address| peer.covers(*address));
+        !peer.cidr.is_empty() && addresses.as_ref().is_none_or(covers)
             || peer.namespaces.present
                 && origins.iter().any(|labels| peer.namespaces.matches(labels))
     };

@@ -1,8 +1,8 @@
 //! Services, ingresses, network policies.
 
-use std::ops::RangeInclusive;
+use std::{net::IpAddr, ops::RangeInclusive};
 
-use crate::domain::{HasMeta, Labels, List, Meta, Selector, Text};
+use crate::domain::{HasMeta, Labels, List, Meta, Selector, Text, cidr::cidr_contains};
 
 /// A Service.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -170,6 +170,30 @@ pub struct Peer {
     pub namespaces: Selector,
     /// Address block; may be empty.
     pub cidr: Text,
+    /// The parts of that block that are left out.
+    pub except: List<Text>,
+}
+
+impl Peer {
+    /// Whether its `ipBlock` has an address, and does not except it.
+    pub(crate) fn covers(&self, address: IpAddr) -> bool {
+        cidr_contains(&self.cidr, address) && self.exception(address).is_none()
+    }
+
+    /// Returns the entry of `except` that has an address.
+    pub(crate) fn exception(&self, address: IpAddr) -> Option<&Text> {
+        let mut all = self.except.iter();
+        all.find(|block| cidr_contains(block, address))
+    }
+
+    /// Describes its `ipBlock`, as in `0.0.0.0/0 except 10.0.0.0/8`.
+    pub(crate) fn block(&self) -> Option<String> {
+        match (&*self.cidr, &self.except[..]) {
+            ("", _) => None,
+            (cidr, []) => Some(cidr.into()),
+            (cidr, except) => Some(format!("{cidr} except {}", except.join(", "))),
+        }
+    }
 }
 
 /// An EndpointSlice: the endpoints behind a Service.

@@ -1,6 +1,9 @@
 //! Selectors, references and names that the server accepts, and that cannot work.
 
+use serde_json::json;
+
 use super::shop::{assert_says, publish, shop};
+use crate::common::run::Run;
 
 const MORE: &str = "shop/more.yaml";
 
@@ -62,6 +65,39 @@ fn a_network_policy_must_let_the_router_in() {
     assert_says(&repository, 1, &["keeps OpenShift's router from the pods"]);
     admit("{namespaceSelector: {matchLabels: {policy-group.network.openshift.io/ingress: ''}}}");
     assert_says(&repository, 0, &["● shop"]);
+}
+
+#[test]
+fn an_ip_block_must_have_the_address_of_a_router() {
+    let route = manifest(
+        "route.openshift.io/v1",
+        "Route",
+        "{to: {kind: Service, name: web}}",
+    );
+    let Some(repository) = shop(&route) else {
+        return;
+    };
+    let pod = |namespace: &str, name: &str, ip: &str| {
+        json!({"apiVersion": "v1", "kind": "Pod", "metadata": {"namespace": namespace, "name": name, "labels": {"app": name}},
+            "spec": {"containers": [{"name": name, "image": "a:1"}]}, "status": {"phase": "Running", "podIP": ip}})
+    };
+    let web = pod("shop", "web", "10.128.2.9");
+    let router = pod("openshift-ingress", "router-default", "10.128.0.4");
+    let mut app = repository.application("shop", "shop", &[]);
+    app["spec"]["destination"]["namespace"] = "shop".into();
+    repository.dump(&[&app, &web, &router]);
+    for (except, is_blocked) in [("10.128.0.0/23", true), ("10.128.2.0/23", false)] {
+        let block = format!("{{ipBlock: {{cidr: 10.0.0.0/8, except: [{except}]}}}}");
+        let spec = format!("{{podSelector: {{}}, ingress: [{{from: [{block}]}}]}}");
+        let policy = manifest("networking.k8s.io/v1", "NetworkPolicy", &spec);
+        repository.write(MORE, &format!("{route}{policy}"));
+        repository.commit_all("Change");
+        let mut check = repository.redbutton();
+        check.current_dir(repository.checkout());
+        let run = Run::of(check.args(["check", "--dump"]).arg(repository.path("dump")));
+        let is_found = run.stdout.contains("keeps OpenShift's router");
+        assert_eq!(is_found, is_blocked, "{run:?}");
+    }
 }
 
 #[test]

@@ -81,6 +81,18 @@ const PHRASES: [(Fault, &str); 17] = [
         code = unavailable|link failure|could not be established| - no response|is down"),
 ];
 
+/// How a lookup fails that got no usable response, in lower case.
+const UNANSWERED: [&str; 8] = [
+    "timeout",
+    "timed out",
+    "misbehaving",
+    "refused",
+    "unreachable",
+    "no route to host",
+    "not permitted",
+    "could be reached",
+];
+
 static FAULTS: LazyLock<Phrases<Fault>> =
     LazyLock::new(|| Phrases::new(PHRASES.map(|(fault, phrases)| (fault, phrases.split('|')))));
 static UNRESOLVED: LazyLock<LazyRegex> = LazyLock::new(|| {
@@ -90,6 +102,8 @@ static UNRESOLVED: LazyLock<LazyRegex> = LazyLock::new(|| {
         r"temporary failure in name resolution|DNS (resolution|lookup|query)[^\n]{0,20}fail|non-existing domain",
         r"(can.?t|can ?not|unable to|failed to|could not|could ?n.t) (be )?(resolve|look ?up)|no resolvable",
         r"host not found in|unknown ?host|unknown mysql server host|name resolver error|no address associated",
+        r"\blookup \S+ on \S+:53: |\bdial (tcp|udp)[46]?: lookup \S+: |\blookup [\w-]+\.[\w.-]+: i/o timeout",
+        r"resolving timed out|no servers could be reached|\bquery(A|AAAA|Srv) E[A-Z]+|DnsNameResolverTimeout|\[Errno -3\]",
     ];
     LazyRegex::built_in(format!("(?i){}", patterns.join("|")))
 });
@@ -157,7 +171,7 @@ impl Fault {
 
     fn of(error: &ErrorText) -> Self {
         if UNRESOLVED.is_match(&error.text) && !NO_HOST.is_match(&error.text) {
-            return if error.has(&["timeout", "timed out", "misbehaving", "refused"]) {
+            return if error.has(&UNANSWERED) {
                 Self::LookupUnanswered
             } else {
                 Self::Unresolved

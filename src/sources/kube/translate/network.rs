@@ -172,10 +172,12 @@ impl Translator {
     }
 
     fn peer(&mut self, wire: &wire::NetworkPolicyPeer) -> Peer {
+        let block = wire.ip_block.as_ref();
         Peer {
             pods: self.selector(wire.pod_selector.as_ref()),
             namespaces: self.selector(wire.namespace_selector.as_ref()),
-            cidr: self.text(wire.ip_block.as_ref().map_or("", |block| &block.cidr)),
+            cidr: self.text(block.map_or("", |block| &block.cidr)),
+            except: self.texts(block.map_or(&[], |block| &block.except[..])),
         }
     }
 

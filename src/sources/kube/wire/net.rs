@@ -59,6 +59,8 @@ messages! {
     struct IPBlock {
         #[prost(string, tag = "1")]
         "cidr" => cidr: String,
+        #[prost(string, repeated, tag = "2")]
+        "except" => except: Vec<String>,
     }
 
     struct Ingress {

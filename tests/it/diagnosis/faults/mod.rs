@@ -8,6 +8,7 @@ mod guard;
 mod logs;
 mod look_alikes;
 mod network;
+mod network_policy;
 mod one_cause;
 mod open_modes;
 mod openshift;

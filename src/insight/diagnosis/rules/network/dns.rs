@@ -1,8 +1,15 @@
 //! Rules for why the name of an existing Service does not resolve: the pod's DNS settings, a
 //! NetworkPolicy, or cluster DNS itself.
 
+use std::{net::IpAddr, sync::Arc};
+
+use super::{
+    network_policy::{isolating, name_of, report},
+    service::live_pods,
+    traffic::{Addresses, Passage, has_port, obstruction, selects},
+};
 use crate::{
-    domain::{DnsPolicy, Pod},
+    domain::{DnsPolicy, NetworkPolicy, Peer, Pod, PolicyRule},
     insight::diagnosis::{
         Evidence, causes, confidence,
         engine::{
@@ -12,9 +19,28 @@ use crate::{
             signal::{Signal, field},
         },
         lookup::workloads,
-        rules::{network::network_policy, workload},
+        rules::workload,
+        spec::endpoints,
     },
 };
+
+/// The namespaces of cluster DNS, each with a part of the names of its pods.
+const DNS_PODS: [(&str, &str); 3] = [
+    ("openshift-dns", "dns-default-"),
+    ("kube-system", "coredns-"),
+    ("kube-system", "kube-dns-"),
+];
+/// How a lookup fails that may succeed later.
+const TEMPORARY: [&str; 3] = ["emporary", "EAI_AGAIN", "Try again"];
+/// How a lookup fails that a name server has answered.
+const ANSWERED: [&str; 6] = [
+    "misbehaving",
+    "no such host",
+    "NXDOMAIN",
+    "ENOTFOUND",
+    "not known",
+    "does not resolve",
+];
 
 /// Returns evidence and a description of the setting that stops a pod from using cluster DNS.
 pub(crate) fn own_settings(cx: &Context<'_>, pod: &Pod) -> Option<(Evidence, String)> {
@@ -92,11 +118,109 @@ pub(crate) fn is_broken(
     };
     // "no such host" is a valid response. DNS itself is suspect only if the name exists or there
     // was no response.
-    let is_temporary = signal.text.contains("emporary") || signal.text.contains("EAI_AGAIN");
-    (pod.spec.dns_policy == DnsPolicy::None || !is_outside)
-        && is_bypassed(cx, pod, host, signal.evidence(), confidence)
-        || (exists || is_temporary || is_unanswered)
-            && (network_policy::blocks_dns(cx, pod, signal) || cluster_dns_is_down(cx, signal))
+    let is_temporary = TEMPORARY.iter().any(|words| signal.text.contains(words));
+    let may_be_lost = exists || is_temporary || is_unanswered;
+    let bypasses = |cx: &mut Context<'_>| is_bypassed(cx, pod, host, signal.evidence(), confidence);
+    if !is_outside && bypasses(cx) {
+        return true;
+    }
+    // Java and curl have the same words for an unknown name and for a lost query.
+    let was_answered = ANSWERED.iter().any(|words| signal.text.contains(words));
+    let is_blocked = (may_be_lost || !was_answered)
+        && policy_blocks(cx, pod, signal, may_be_lost && !was_answered);
+    if is_outside && !is_blocked && pod.spec.dns_policy == DnsPolicy::None && bypasses(cx) {
+        return true;
+    }
+    may_be_lost && cluster_dns_is_down(cx, signal) || is_blocked
+}
+
+/// Returns the address of the name server that an error names.
+pub(crate) fn server_in(error: &str) -> Option<IpAddr> {
+    let named = endpoints::in_text(error).into_iter();
+    let mut servers = named.filter(|at| at.port == Some(53) && !at.is_loopback());
+    servers.find_map(|at| at.ip()).map(Into::into)
+}
+
+/// Reports an egress policy that keeps a pod from its name server. Returns whether there is one.
+/// A policy that may allow it counts only if the query is known to be lost.
+fn policy_blocks(cx: &mut Context<'_>, pod: &Pod, signal: &Signal, is_lost: bool) -> bool {
+    if isolating(cx, pod, false).is_empty() {
+        return false;
+    }
+    let has_own = matches!(pod.spec.dns_policy, DnsPolicy::None | DnsPolicy::Default);
+    let configured = pod.spec.nameservers.first().filter(|_| has_own);
+    let dialed = server_in(&signal.text).or_else(|| configured?.parse().ok());
+    let is_inside = !has_own || dialed.is_some_and(|ip| is_cluster_dns(cx, &ip.to_string()));
+    let is_node_cache = matches!(dialed, Some(IpAddr::V4(ip)) if ip.is_link_local());
+    let (servers, addresses) = if is_inside && !is_node_cache {
+        let servers = dns_pods(cx, dialed);
+        let addresses = Addresses {
+            dialed,
+            neighbours: Addresses::of_pods([pod]).real,
+            ..Addresses::of_pods(servers.iter().map(Arc::as_ref))
+        };
+        (servers, addresses)
+    } else {
+        let addresses = Addresses {
+            real: Vec::from_iter(dialed),
+            ..Addresses::default()
+        };
+        (Vec::new(), addresses)
+    };
+    let ports = dns_ports(cx, is_inside);
+    let is_on_port = |rule: &PolicyRule| {
+        let mut ports = ports.iter();
+        ports.any(|&port| has_port(rule, port, "UDP", &["dns"]))
+    };
+    let is_selected = |policy: &NetworkPolicy, peer: &Peer| match &servers[..] {
+        [] => is_inside && peer.namespaces.present,
+        all => all.iter().any(|server| selects(cx, policy, peer, server)),
+    };
+    let Some(found) = obstruction(cx, (pod, false), &addresses, &is_on_port, &is_selected) else {
+        return false;
+    };
+    if !is_lost && found.passage != Passage::Blocked {
+        return false;
+    }
+    let server = match dialed {
+        _ if is_inside => "cluster DNS".into(),
+        Some(ip) => format!("name server {ip}"),
+        None => "the node's name server".into(),
+    };
+    let to = format!("{server} (port {})", ports[0]);
+    let client = name_of(cx, pod);
+    let need = signal.evidence();
+    report(cx, &found, &client, &to, need, confidence::CERTAIN)
+}
+
+/// Returns the pods of the Service that was dialed, or else those of cluster DNS.
+fn dns_pods(cx: &Context<'_>, dialed: Option<IpAddr>) -> Vec<Arc<Pod>> {
+    if let Some(service) = dialed.and_then(|ip| cx.service_at(&ip.to_string())) {
+        return live_pods(cx, &service);
+    }
+    let pods = DNS_PODS.iter().flat_map(|&(namespace, part)| {
+        let pods = cx.inventory().pods.in_namespace(namespace);
+        pods.filter(move |pod| pod.meta.name().contains(part) && !pod.is_finished())
+    });
+    pods.cloned().collect()
+}
+
+/// The ports on which a name server may listen, the likeliest first. A policy sees the port of the
+/// server's pod, not that of its Service, and OpenShift's DNS pods listen on 5353.
+fn dns_ports(cx: &Context<'_>, is_cluster_dns: bool) -> &'static [i32] {
+    let inventory = cx.inventory();
+    let is_openshift = !inventory.identity.openshift.is_empty()
+        || inventory.namespaces.find("", "openshift-dns").is_some()
+        || inventory
+            .pods
+            .in_namespace("openshift-dns")
+            .next()
+            .is_some();
+    match (is_cluster_dns, is_openshift) {
+        (true, true) => &[5353],
+        (true, false) => &[53, 5353],
+        (false, _) => &[53],
+    }
 }
 
 fn cluster_dns_is_down(cx: &mut Context<'_>, signal: &Signal) -> bool {

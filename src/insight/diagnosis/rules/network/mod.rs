@@ -10,6 +10,7 @@ pub(crate) mod routes;
 pub(crate) mod selector;
 pub(crate) mod service;
 pub(crate) mod target_port;
+mod traffic;
 pub(crate) mod usage;
 
 use crate::{

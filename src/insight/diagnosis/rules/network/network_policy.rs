@@ -1,32 +1,19 @@
 //! Rules for NetworkPolicies that block a pod from a Service that it needs.
-//!
-//! An `ipBlock` counts as allowing the traffic: whether it covers pod addresses depends on the
-//! network plugin.
 
 use std::sync::Arc;
 
+use super::traffic::{
+    Addresses, Obstruction, Passage, control_plane, has_port, obstruction, port_names, selects,
+};
 use crate::{
-    domain::{DnsPolicy, Kind, NetworkPolicy, Peer, Pod, PolicyRule, Service, ServicePort},
+    domain::{Kind, NetworkPolicy, Peer, Pod, PolicyRule, Service, ServicePort},
     insight::diagnosis::{
         Evidence, causes, confidence,
-        engine::{
-            comparison::Comparison,
-            context::Context,
-            findings::Finding,
-            signal::{Signal, field},
-        },
+        engine::{comparison::Comparison, context::Context, findings::Finding, signal::field},
         rules::network::service,
         spec::ports,
     },
 };
-
-/// A connection to a port of a pod.
-struct Connection<'p> {
-    from: &'p Pod,
-    to: &'p Pod,
-    port: i32,
-    protocol: &'p str,
-}
 
 /// Reports a policy that blocks a client from a Service that it needs. Returns whether one does.
 pub(crate) fn blocks(
@@ -37,21 +24,31 @@ pub(crate) fn blocks(
     need: Evidence,
     confidence: f64,
 ) -> bool {
-    let Some((policy, inbound, port)) = blocking(cx, client, service, port) else {
+    let Some((found, port)) = on_the_way(cx, client, service, port) else {
         return false;
     };
     let client = name_of(cx, client);
     let to = format!("{}:{port}", service.meta.name());
-    report(cx, &policy, inbound, &client, &to, need, confidence);
-    true
+    report(cx, &found, &client, &to, need, confidence)
+}
+
+/// Whether a policy is known to block a client from a Service.
+pub(crate) fn is_blocked(
+    cx: &Context<'_>,
+    client: &Pod,
+    service: &Service,
+    port: Option<i32>,
+) -> bool {
+    on_the_way(cx, client, service, port)
+        .is_some_and(|(found, _)| found.passage == Passage::Blocked)
 }
 
 pub(super) fn name_of(cx: &Context<'_>, client: &Pod) -> String {
     cx.inventory().workload_of(&client.reference()).short()
 }
 
-/// Checks a webhook that times out. The API server is no pod, so only a rule without peers or with an
-/// `ipBlock` is sure to let it in. Some network plugins also give it the labels of a namespace.
+/// Checks a webhook that times out. The API server is no pod, and comes from its node's address or from
+/// one in the pod network. Some network plugins give it the labels of a namespace.
 pub(crate) fn before_webhook(cx: &mut Context<'_>, service: &Service, timeout: &Evidence) {
     let backends = service::live_pods(cx, service);
     let Some(pod) = backends.iter().find(|pod| pod.is_ready()) else {
@@ -65,86 +62,33 @@ pub(crate) fn before_webhook(cx: &mut Context<'_>, service: &Service, timeout: &
         })
     };
     let may_be_api_server =
-        |peer: &Peer| !peer.cidr.is_empty() || peer.namespaces.present && !peer.pods.present;
-    let allows = |policy: &Arc<NetworkPolicy>| {
-        policy.rules_for(true).any(|rule| {
-            is_served(rule) && (rule.peers.is_empty() || rule.peers.iter().any(may_be_api_server))
-        })
-    };
-    let policies = isolating(cx, pod, true);
-    let Some(policy) = policies.first() else {
-        return;
-    };
-    if policies.iter().any(allows) {
-        return;
+        |_: &NetworkPolicy, peer: &Peer| peer.namespaces.present && !peer.pods.present;
+    let mut neighbours = control_plane(cx);
+    if !neighbours.is_empty() {
+        neighbours.extend(Addresses::of_pods([&**pod]).real);
     }
+    let from = Addresses {
+        neighbours,
+        ..Addresses::default()
+    };
+    let Some(found) = obstruction(cx, (pod, true), &from, &is_served, &may_be_api_server) else {
+        return;
+    };
     let before = cx.findings.mark();
     let client = "the API server";
     let to = service.meta.name();
-    report(
-        cx,
-        policy,
-        true,
-        client,
-        to,
-        timeout.clone(),
-        confidence::CERTAIN,
-    );
-    cx.demote_if_deeper(causes::WEBHOOK_UNAVAILABLE, before);
-}
-
-/// Whether a pod's egress is restricted, and no rule lets it reach a DNS port.
-pub(crate) fn blocks_dns(cx: &mut Context<'_>, pod: &Pod, signal: &Signal) -> bool {
-    let policies = isolating(cx, pod, false);
-    let ports = dns_ports(cx, pod);
-    let allows = |policy: &Arc<NetworkPolicy>| {
-        policy.rules_for(false).any(|rule| {
-            let leaves_namespace = rule.peers.is_empty()
-                || rule
-                    .peers
-                    .iter()
-                    .any(|peer| peer.namespaces.present || !peer.cidr.is_empty());
-            leaves_namespace
-                && ports
-                    .iter()
-                    .any(|&port| has_port(rule, port, "UDP", &["dns"]))
-        })
-    };
-    let Some(policy) = policies.first() else {
-        return false;
-    };
-    if policies.iter().any(allows) {
-        return false;
-    }
-    let to = format!("cluster DNS (port {})", ports[0]);
-    let client = name_of(cx, pod);
-    let need = signal.evidence();
-    report(cx, policy, false, &client, &to, need, confidence::CERTAIN);
-    true
-}
-
-/// The ports on which a pod's DNS server may listen, the likeliest first. A policy sees the port of the
-/// server's pod, not that of its Service, and OpenShift's DNS pods listen on 5353.
-fn dns_ports(cx: &Context<'_>, pod: &Pod) -> &'static [i32] {
-    let inventory = cx.inventory();
-    let is_openshift = !inventory.identity.openshift.is_empty()
-        || inventory.namespaces.find("", "openshift-dns").is_some();
-    let uses_cluster_dns = !matches!(pod.spec.dns_policy, DnsPolicy::None | DnsPolicy::Default);
-    if is_openshift && uses_cluster_dns {
-        &[5353]
-    } else {
-        &[53, 5353]
+    if report(cx, &found, client, to, timeout.clone(), confidence::CERTAIN) {
+        cx.demote_if_deeper(causes::WEBHOOK_UNAVAILABLE, before);
     }
 }
 
-/// Returns the policy that blocks a client from a Service, whether it blocks ingress, and the
-/// Service's port.
-pub(crate) fn blocking(
+/// Returns the policy that may keep a client from a Service, and the Service's port.
+fn on_the_way(
     cx: &Context<'_>,
     client: &Pod,
     service: &Service,
     port: Option<i32>,
-) -> Option<(Arc<NetworkPolicy>, bool, i32)> {
+) -> Option<(Obstruction, i32)> {
     let policies = &cx.inventory().network_policies;
     let has_any = |namespace: &str| policies.in_namespace(namespace).next().is_some();
     if client.spec.host_network
@@ -167,29 +111,25 @@ pub(crate) fn blocking(
         .find(|service_port| Some(service_port.port) == port)
         .or(only)?;
     let target = ports::target(port);
-    let connection = Connection {
-        from: client,
-        to,
-        port: to
-            .spec
-            .all_containers()
-            .find_map(|container| ports::number(container, &target))?,
-        protocol: ports::protocol(&port.protocol),
+    let mut containers = to.spec.all_containers();
+    let number = containers.find_map(|container| ports::number(container, &target))?;
+    let names = port_names(to, number);
+    let is_on_port =
+        |rule: &PolicyRule| has_port(rule, number, ports::protocol(&port.protocol), &names);
+    let judge = |end: (&Pod, bool), other: &Pod, mut addresses: Addresses| {
+        // Of a pod with two address families, only the first address is known.
+        let is_ipv6 = service.cluster_ip.contains(':');
+        addresses.real.retain(|ip| ip.is_ipv6() == is_ipv6);
+        let is_selected = |policy: &NetworkPolicy, peer: &Peer| selects(cx, policy, peer, other);
+        obstruction(cx, end, &addresses, &is_on_port, &is_selected)
     };
-    [true, false].into_iter().find_map(|inbound| {
-        let policies = isolating(cx, if inbound { to } else { client }, inbound);
-        let blocked = !policies
-            .iter()
-            .any(|policy| allows(cx, policy, &connection, inbound));
-        if !blocked {
-            return None;
-        }
-        // The policy written for this pod is the one to change, not the default deny.
-        let policy = policies
-            .into_iter()
-            .max_by_key(|policy| policy.peer_count())?;
-        Some((policy, inbound, port.port))
-    })
+    let servers = Addresses::of_pods(backends.iter().map(Arc::as_ref));
+    let ends = [
+        judge((to, true), client, Addresses::of_pods([client])),
+        judge((client, false), to, servers),
+    ];
+    let worst = ends.into_iter().flatten().min_by_key(|end| end.passage)?;
+    Some((worst, port.port))
 }
 
 /// The policies that isolate a pod in one direction.
@@ -210,75 +150,41 @@ pub(crate) fn isolating(cx: &Context<'_>, pod: &Pod, inbound: bool) -> Vec<Arc<N
         .collect()
 }
 
-fn allows(
-    cx: &Context<'_>,
-    policy: &NetworkPolicy,
-    connection: &Connection<'_>,
-    inbound: bool,
-) -> bool {
-    let other = if inbound {
-        connection.from
-    } else {
-        connection.to
-    };
-    let declared = connection
-        .to
-        .spec
-        .all_containers()
-        .flat_map(|container| &container.ports);
-    let names: Vec<&str> = declared
-        .filter(|port| port.container == connection.port)
-        .map(|port| &*port.name)
-        .collect();
-    let is_peer = |peer: &Peer| {
-        let in_namespace = if peer.namespaces.present {
-            let namespace = cx.inventory().namespaces.find("", other.meta.namespace());
-            namespace.is_none_or(|namespace| peer.namespaces.matches(&namespace.meta.labels))
-        } else {
-            other.meta.namespace() == policy.meta.namespace()
-        };
-        !peer.cidr.is_empty()
-            || in_namespace && (!peer.pods.present || peer.pods.matches(&other.meta.labels))
-    };
-    policy.rules_for(inbound).any(|rule| {
-        (rule.peers.is_empty() || rule.peers.iter().any(is_peer))
-            && has_port(rule, connection.port, connection.protocol, &names)
-    })
-}
-
-pub(super) fn has_port(rule: &PolicyRule, port: i32, protocol: &str, names: &[&str]) -> bool {
-    rule.ports.is_empty()
-        || rule
-            .ports
-            .iter()
-            .any(|allowed| allowed.protocol == protocol && allowed.ports.includes(port, names))
-}
-
+/// Reports a policy as a cause, or as a check that could not be made. Returns whether it is a cause.
 pub(super) fn report(
     cx: &mut Context<'_>,
-    policy: &NetworkPolicy,
-    inbound: bool,
+    found: &Obstruction,
     client: &str,
     destination: &str,
     need: Evidence,
     confidence: f64,
-) {
-    let key = &policy.meta.key;
-    let cause = causes::NETWORK_POLICY_BLOCKS;
+) -> bool {
+    let key = &found.policy.meta.key;
     let object = Kind::NetworkPolicy.at(key);
-    let direction = if inbound { "ingress" } else { "egress" };
-    let gap = format!("no rule allows {client} to {destination}");
-    cx.fail(format!("NetworkPolicy {key} blocks {destination}"), &gap);
-    let values = Comparison::between(need, field(&object, &format!("spec.{direction}"), gap));
-    let facts = [
-        ("client", client),
-        ("destination", destination),
-        ("direction", direction),
-    ];
-    let finding = Finding::new(cause, &object, confidence)
-        .facts(&facts)
-        .confirmed_by(values);
-    cx.report(finding);
+    let direction = if found.inbound { "ingress" } else { "egress" };
+    let quote = |text: &str| field(&object, &format!("spec.{direction}"), text);
+    let finding = |confidence| {
+        Finding::new(causes::NETWORK_POLICY_BLOCKS, &object, confidence).facts(&[
+            ("client", client),
+            ("destination", destination),
+            ("direction", direction),
+        ])
+    };
+    let remark = found.remark.as_deref();
+    if found.passage == Passage::Blocked {
+        let gap = format!("no rule allows {client} to {destination}");
+        let gap = remark.map_or_else(|| gap.clone(), |remark| format!("{gap}: {remark}"));
+        cx.fail(format!("NetworkPolicy {key} blocks {destination}"), &gap);
+        cx.report(finding(confidence).confirmed_by(Comparison::between(need, quote(&gap))));
+        return true;
+    }
+    let remark = remark.unwrap_or_default();
+    cx.unknown(format!("NetworkPolicy {key} allows {destination}"), remark);
+    let is_probable = found.passage == Passage::ProbablyBlocked;
+    if is_probable {
+        cx.report(finding(confidence::SUPPORTED).evidence([need, quote(remark)]));
+    }
+    is_probable
 }
 
 /// Whether the cluster has policies of a kind that can open what a NetworkPolicy closes.
@@ -311,14 +217,7 @@ pub(crate) fn closes_port(cx: &mut Context<'_>, service: &Service, pod: &Pod) ->
                 .find_map(|container| ports::number(container, &target))
         });
         number.is_some_and(|number| {
-            let declared = pod
-                .spec
-                .all_containers()
-                .flat_map(|container| &container.ports);
-            let names: Vec<&str> = declared
-                .filter(|own| own.container == number)
-                .map(|own| &*own.name)
-                .collect();
+            let names = port_names(pod, number);
             !policies
                 .iter()
                 .flat_map(|policy| policy.rules_for(true))

@@ -168,6 +168,12 @@ fn unresolved(cx: &mut Context<'_>, call: &Call<'_>) -> bool {
     if dns::is_broken(cx, pod, signal, host, service.is_some(), is_unanswered) {
         return true;
     }
+    let name_server = dns::server_in(&signal.text).filter(|_| is_unanswered);
+    if let Some(service) = name_server.and_then(|ip| cx.service_at(&ip.to_string()))
+        && server::is_down(cx, call, &service, Some(53))
+    {
+        return true;
+    }
     // A lookup that got no response says nothing about whether the name exists.
     let is_judged =
         !is_unanswered || target.is_some_and(|target| target.is_absent && target.setting.is_some());

@@ -52,7 +52,13 @@ pub(super) fn any_down(cx: &mut Context<'_>, call: &Call<'_>) -> bool {
     found
 }
 
-fn is_down(cx: &mut Context<'_>, call: &Call<'_>, service: &Service, port: Option<i32>) -> bool {
+/// Examines one Service. Returns whether it cannot take the call.
+pub(super) fn is_down(
+    cx: &mut Context<'_>,
+    call: &Call<'_>,
+    service: &Service,
+    port: Option<i32>,
+) -> bool {
     let client = call.failure.pod;
     let line = call.failure.signal.evidence();
     let object = service.reference();

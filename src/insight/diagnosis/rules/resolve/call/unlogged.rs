@@ -50,8 +50,7 @@ pub(crate) fn declared(cx: &mut Context<'_>, pod: &Pod) -> bool {
         // This runs for every healthy pod, so the settings and the log are read only if in doubt.
         let is_doubtful = match cx.look_up(Kind::Service, &cx.inventory().services, &key) {
             Lookup::Found(service) => {
-                let is_blocked =
-                    || network_policy::blocking(cx, pod, service, address.port).is_some();
+                let is_blocked = || network_policy::is_blocked(cx, pod, service, address.port);
                 address
                     .port
                     .is_some_and(|port| !ports::forwards(service, port))
