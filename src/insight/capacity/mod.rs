@@ -2,6 +2,7 @@
 
 mod amount;
 mod answer;
+mod attach_limits;
 mod boot;
 mod disks;
 mod drain;
@@ -16,6 +17,7 @@ mod request;
 pub(crate) mod scheduler;
 mod storage;
 mod utilization;
+mod webhooks;
 mod what_if;
 
 pub use super::Level;

@@ -1,30 +1,37 @@
 //! The limits of the scheduler model, and which of them apply to given pods.
 //!
-//! Beyond those that the output names, the model leaves out zone labels on PVs, scheduler extenders,
-//! the scheduler's exact scores, in-place resizes in progress, `host-passthrough` CPUs, the kubelet's
-//! CPU and topology managers, admission webhooks and cluster autoscalers.
+//! Beyond those that the output names, the model leaves out scheduler extenders, the scheduler's exact
+//! scores, in-place resizes in progress, `host-passthrough` CPUs, the kubelet's CPU and topology managers
+//! and cluster autoscalers. A webhook that runs is expected to admit a replacement as it did the pod.
 
 use std::collections::BTreeMap;
 
+use super::{attach_limits, webhooks};
 use crate::{
     domain::{CompactSort, Freshness, Kind, Pod, join_truncated},
     inventory::Inventory,
 };
 
 /// Scheduling constraints that apply on any cluster and are not modelled.
-pub(crate) const NOT_MODELLED: [&str; 3] = [
-    "volume attach limits",
-    "storage for new PVCs",
-    "custom scheduler profiles",
-];
+pub(crate) const NOT_MODELLED: [&str; 2] = ["storage for new PVCs", "custom scheduler profiles"];
 
 /// Returns the constraints that could keep these pods from being scheduled and were not checked.
-pub(super) fn of<'a>(inventory: &Inventory, pods: impl Iterator<Item = &'a Pod>) -> Vec<String> {
-    let mut names: BTreeMap<&str, Vec<String>> = BTreeMap::new();
-    for pod in pods {
-        for gap in gaps(inventory, pod) {
-            names.entry(gap).or_default().push(pod.meta.key.to_string());
-        }
+pub(super) fn of<'a>(inventory: &'a Inventory, pods: impl Iterator<Item = &'a Pod>) -> Vec<String> {
+    let pods = Vec::from_iter(pods);
+    let mut names: BTreeMap<String, Vec<String>> = BTreeMap::new();
+    let mut add =
+        |gap: String, pod: &Pod| names.entry(gap).or_default().push(pod.meta.key.to_string());
+    for pod in &pods {
+        gaps(inventory, pod).for_each(|gap| add(gap.into(), pod));
+    }
+    for pod in attach_limits::may_stop(inventory, &pods) {
+        add("volume attach limits".into(), pod);
+    }
+    for (hook, pod) in webhooks::unanswered(inventory, &pods) {
+        add(
+            format!("admission by webhook {hook}, which is left without a ready pod"),
+            pod,
+        );
     }
     let lines = names.into_iter().map(|(gap, mut names)| {
         names.compact_sort();

@@ -9,9 +9,19 @@ use super::{
     snapshot::{PODS, other_resources, units},
 };
 use crate::{
-    domain::{Backend, Node, Object, ObjectRef, Pod, Text, Volume},
+    domain::{Backend, Labels, Node, Object, ObjectRef, Pod, Text, Volume},
     inventory::Inventory,
 };
+
+const ZONE: &str = "topology.kubernetes.io/zone";
+const REGION: &str = "topology.kubernetes.io/region";
+/// The labels that tie a PV to a zone or a region, each with its present name.
+const ZONE_LABELS: [(&str, &str); 4] = [
+    (ZONE, ZONE),
+    (REGION, REGION),
+    ("failure-domain.beta.kubernetes.io/zone", ZONE),
+    ("failure-domain.beta.kubernetes.io/region", REGION),
+];
 
 impl<'a> Snapshot<'a> {
     /// Returns a new pod with the same requirements as `pod`.
@@ -107,8 +117,7 @@ impl<'a> Request<'a> {
         if let Some(label) = self.missing_cpu_label(node) {
             return Some(Refusal::HostModel(label.clone()));
         }
-        let excludes =
-            |volume: &&&Volume| !volume.node_affinity.iter().any(|term| term.accepts(node));
+        let excludes = |volume: &&&Volume| !is_accessible(volume, node);
         let volume = volumes.iter().find(excludes)?;
         let pvc = volume.claim.as_ref().map(|(pvc, _)| pvc);
         Some(Refusal::Volume(pvc.unwrap_or(&volume.meta.key).clone()))
@@ -143,10 +152,31 @@ fn pinned_volumes<'a>(inventory: &'a Inventory, pod: &'a Pod) -> impl Iterator<I
     pod.spec.claims().filter_map(|name| {
         let claim = inventory.claims.find(pod.meta.namespace(), name)?;
         let volume = inventory.volumes.find("", &claim.volume)?;
-        let is_pinned =
-            matches!(volume.backend, Backend::Local(_)) || !volume.node_affinity.is_empty();
-        is_pinned.then_some(&**volume)
+        let is_zonal = has_zone(&volume.meta.labels);
+        (needs_affinity(volume) || is_zonal).then_some(&**volume)
     })
+}
+
+fn needs_affinity(volume: &Volume) -> bool {
+    matches!(volume.backend, Backend::Local(_)) || !volume.node_affinity.is_empty()
+}
+
+fn has_zone(labels: &Labels) -> bool {
+    ZONE_LABELS.iter().any(|(label, _)| labels.has(label))
+}
+
+/// Whether a node meets the node affinity of a PV and its zone labels. A node without such labels is in
+/// every zone, and the label of a PV may list several.
+fn is_accessible(volume: &Volume, node: &Node) -> bool {
+    let labels = &node.meta.labels;
+    let is_in_zone = |(label, successor): &(&str, &str)| {
+        let own = labels.get(label).or_else(|| labels.get(successor));
+        let zones = volume.meta.labels.get(label);
+        zones
+            .is_none_or(|zones| own.is_some_and(|own| zones.split("__").any(|zone| *zone == **own)))
+    };
+    (!needs_affinity(volume) || volume.node_affinity.iter().any(|term| term.accepts(node)))
+        && (!has_zone(labels) || ZONE_LABELS.iter().all(is_in_zone))
 }
 
 /// Returns the `nodeName` set in the pod template of a pod's controller.

@@ -17,7 +17,7 @@ pub enum Refusal {
     NoVms,
     /// The node lacks this CPU model or feature label.
     HostModel(Text),
-    /// The node affinity of the PV that is bound to this PVC.
+    /// The node affinity or the zone of the PV that is bound to this PVC.
     Volume(Key),
     /// The capacity of this StorageClass.
     Storage(Text),

@@ -646,3 +646,117 @@ fn a_new_vm_needs_the_kvm_device() {
         "not enough devices.kubevirt.io/kvm",
     );
 }
+
+/// A pod with a bound PVC, and its PV of the driver `disk.example`.
+fn with_disk(name: &str, node: &str, labels: Value) -> [Value; 3] {
+    let volumes =
+        json!({"volumes": [{"name": "data", "persistentVolumeClaim": {"claimName": name}}]});
+    [
+        pod(name, node, "1Gi", volumes),
+        json!({"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": name, "namespace": "a"},
+            "spec": {"volumeName": name}, "status": {"phase": "Bound"}}),
+        json!({"apiVersion": "v1", "kind": "PersistentVolume", "metadata": {"name": name, "labels": labels},
+            "spec": {"claimRef": {"namespace": "a", "name": name}, "csi": {"driver": "disk.example", "volumeHandle": name}}}),
+    ]
+}
+
+fn csi_node(name: &str, limit: Option<u8>) -> Value {
+    json!({"apiVersion": "storage.k8s.io/v1", "kind": "CSINode", "metadata": {"name": name},
+        "spec": {"drivers": [{"name": "disk.example", "allocatable": {"count": limit}}]}})
+}
+
+#[test]
+fn a_pv_with_a_zone_label_stays_in_that_zone() {
+    const ZONE: &str = "topology.kubernetes.io/zone";
+    const STRANDED: &str = "PVC a/db: volume node affinity";
+    for (of_volume, of_node, expected) in [
+        (json!({ZONE: "east"}), json!({ZONE: "west"}), STRANDED),
+        (json!({ZONE: "east"}), json!({ZONE: "east"}), "fits"),
+        (json!({ZONE: "east__west"}), json!({ZONE: "west"}), "fits"),
+        (json!({ZONE: "east"}), json!({}), "fits"),
+        (
+            json!({"failure-domain.beta.kubernetes.io/zone": "east"}),
+            json!({ZONE: "east"}),
+            "fits",
+        ),
+        (
+            json!({"topology.kubernetes.io/region": "north"}),
+            json!({ZONE: "east"}),
+            STRANDED,
+        ),
+    ] {
+        let other = with(node("n2"), "metadata.labels", of_node);
+        let mut items = vec![node("n1"), other, csi_node("n2", None)];
+        items.extend(with_disk("db", "n1", of_volume));
+        assert_verdict(&items, expected);
+    }
+}
+
+#[test]
+fn an_attach_limit_that_could_be_reached_is_not_checked() {
+    let disks = [("db", "n1"), ("cache", "n1"), ("logs", "n2")];
+    let disks = disks
+        .into_iter()
+        .flat_map(|(name, node)| with_disk(name, node, json!({})));
+    let items = nodes_and(2, disks);
+    let and = |object: Value| [items.clone(), vec![object]].concat();
+    for (limit, expected) in [(Some(2), "unknown"), (Some(3), "fits"), (None, "fits")] {
+        assert_verdict(&and(csi_node("n2", limit)), expected);
+    }
+    let (_, without_csi_nodes) = lose_n1(&items);
+    assert_eq!(
+        without_csi_nodes["not_checked"],
+        json!(["volume attach limits (a/cache, a/db)"])
+    );
+    let driver = json!({"apiVersion": "storage.k8s.io/v1", "kind": "CSIDriver", "metadata": {"name": "disk.example"},
+        "spec": {"attachRequired": false}});
+    assert_verdict(&and(driver), "fits");
+}
+
+#[test]
+fn a_webhook_that_must_admit_its_own_replacement_is_not_checked() {
+    let ready = json!([{"type": "Ready", "status": "True"}]);
+    let server = |node: &str| {
+        let named = with(
+            pod(&format!("gate-{node}"), node, "1Gi", json!({})),
+            "metadata.labels.app",
+            json!("gate"),
+        );
+        with(named, "status.conditions", ready.clone())
+    };
+    let service = json!({"apiVersion": "v1", "kind": "Service", "metadata": {"name": "gate", "namespace": "a"},
+        "spec": {"selector": {"app": "gate"}}});
+    let hook = json!({"name": "gate.example", "clientConfig": {"service": {"namespace": "a", "name": "gate"}},
+        "rules": [{"apiGroups": [""], "operations": ["CREATE"], "resources": ["pods"]}]});
+    let others =
+        json!({"matchExpressions": [{"key": "app", "operator": "NotIn", "values": ["gate"]}]});
+    for (hook, nodes, expected) in [
+        (hook.clone(), &["n1"][..], "unknown"),
+        (hook.clone(), &[], "unknown"),
+        (hook.clone(), &["n1", "n2"], "fits"),
+        (
+            with(hook.clone(), "failurePolicy", json!("Ignore")),
+            &["n1"],
+            "fits",
+        ),
+        (
+            with(hook.clone(), "objectSelector", others),
+            &["n1"],
+            "fits",
+        ),
+        (with(hook, "rules", json!([])), &["n1"], "fits"),
+    ] {
+        let configuration = json!({"apiVersion": "admissionregistration.k8s.io/v1", "kind": "ValidatingWebhookConfiguration",
+            "metadata": {"name": "gate"}, "webhooks": [hook]});
+        let mut items = nodes_and(
+            2,
+            [
+                pod("web", "n1", "1Gi", json!({})),
+                service.clone(),
+                configuration,
+            ],
+        );
+        items.extend(nodes.iter().map(|node| server(node)));
+        assert_verdict(&items, expected);
+    }
+}
