@@ -1,6 +1,7 @@
 //! Turns a cause or a policy finding into a checked patch, for `redbutton fix` and the console.
 
 mod application;
+mod changed_line;
 mod checkout;
 mod checks;
 mod class;

@@ -1,5 +1,6 @@
 //! Walks an Application's commits from the newest, until one is tied to a failure.
 
+use super::changed_line::Clues;
 use crate::{
     domain::{
         BeforeAfter, ObjectRef, Time,
@@ -112,7 +113,7 @@ pub(super) fn search(
         subject: named.subject,
         at: named.at,
         deployed: *deployed,
-        place: place_of(history, wanted, link, &range)?,
+        place: place_of(history, wanted, link, &range, &versions)?,
         last_good: last_good(history, wanted, link, commit)?,
         also_broken: Vec::new(),
         range,
@@ -126,20 +127,26 @@ pub(super) fn search(
     Ok(Ok(Some(blamed)))
 }
 
+/// Returns the file that a commit changed, and the line.
 fn place_of(
     history: &AppHistory,
     wanted: &Wanted,
     link: &Link,
     range: &BeforeAfter<String>,
+    versions: &BeforeAfter<Rendered>,
 ) -> Result<Option<(String, usize)>, SourceError> {
-    Ok(match (wanted, link.fields.first()) {
+    let field = link.fields.first();
+    let rendered = match (wanted, field) {
         (Wanted::Defects(defects), _) => defects.first().and_then(|defect| defect.place.clone()),
         (_, Some((object, path))) => {
             let BeforeAfter { before, after } = range.clone().map(Version::Commit);
             history.compare(before, after)?.locate(0, object, path)
         }
         (_, None) => None,
-    })
+    };
+    let clues = field.map(|(object, path)| Clues::of(versions, object, path));
+    let changes = history.changes(range)?;
+    Ok(clues.unwrap_or_default().place(&changes, rendered))
 }
 
 /// Returns the last commit that is known to have worked, if that is older than the one before the blamed commit.

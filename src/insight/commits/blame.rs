@@ -84,7 +84,7 @@ pub(crate) fn differences(object: &ObjectRef, versions: BeforeAfter<&Rendered>) 
         .collect()
 }
 
-pub(super) fn words(text: &str) -> impl Iterator<Item = &str> {
+pub(crate) fn words(text: &str) -> impl Iterator<Item = &str> {
     text.split(|c: char| !c.is_alphanumeric() && !"-_.".contains(c))
         .map(|word| word.trim_matches(['-', '.']))
 }

@@ -72,7 +72,7 @@ pub(crate) struct BlamedCommit {
     pub head: Rendered,
     /// The last commit that is known to have worked, if that is older than the one before it.
     pub last_good: Option<EarlierCommit>,
-    /// The file and the line in that commit or, for a removed object, before it.
+    /// The file that it changed, and the line in that commit or, for a removed object, before it.
     pub place: Option<(String, usize)>,
 }
 

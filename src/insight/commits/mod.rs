@@ -10,7 +10,7 @@ mod removal;
 mod tests;
 mod worked;
 
-pub(crate) use blame::{Failure, Link, Strength, differences, involved};
+pub(crate) use blame::{Failure, Link, Strength, differences, involved, words};
 pub(crate) use explain::{
     BlamedCommit, EarlierCommit, GeneratedKey, GitTrace, SyncDefect, commit_remark,
 };

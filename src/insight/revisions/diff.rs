@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use serde_json::Value;
+use similar::{Algorithm, DiffTag, capture_diff_slices};
 
 use crate::domain::edit::{EditOp, FieldEdit, FieldPath, PathStep};
 
@@ -108,7 +109,7 @@ pub(crate) fn describe(FieldEdit { path, op }: &FieldEdit, manifest: &Value) -> 
 }
 
 /// Returns a line with the old and the new value of each field that differs. Both versions must be
-/// masked. Of a file, only the lines that differ are quoted.
+/// masked. Of a file or a list, only the lines or the items that differ are quoted.
 pub(crate) fn changed_values(before: &Value, after: &Value) -> Vec<String> {
     let all = edits(FieldPath::default(), before, after);
     all.iter()
@@ -118,7 +119,13 @@ pub(crate) fn changed_values(before: &Value, after: &Value) -> Vec<String> {
 
 /// Returns the line of [`changed_values`] for one field.
 pub(crate) fn changed_value(path: &FieldPath, before: &Value, after: &Value) -> String {
-    let [old, new] = [before, after].map(|version| path.get(version));
+    describe_change(&path.to_string(), path.get(before), path.get(after))
+}
+
+fn describe_change(path: &str, old: Option<&Value>, new: Option<&Value>) -> String {
+    if let (Some(Value::Array(old)), Some(Value::Array(new))) = (old, new) {
+        return changed_items(path, old, new);
+    }
     let quote = |own: Option<&Value>, other: Option<&Value>| match (own, other) {
         (Some(Value::String(own)), Some(Value::String(other)))
             if own.contains('\n') || other.contains('\n') =>
@@ -130,6 +137,46 @@ pub(crate) fn changed_value(path: &FieldPath, before: &Value, after: &Value) -> 
         _ => own.map_or_else(|| "not set".into(), Value::to_string),
     };
     format!("{path} {} → {}", quote(old, new), quote(new, old))
+}
+
+/// Describes the items that differ between two lists. The value of a flag comes with that flag.
+fn changed_items(path: &str, old: &[Value], new: &[Value]) -> String {
+    let keys = |items: &[Value]| Vec::from_iter(items.iter().map(Value::to_string));
+    let is_flag = |item: &Value| item.as_str().is_some_and(|word| word.starts_with('-'));
+    let has_parts =
+        |item: &Value| item.is_object() || item.as_str().is_some_and(|text| text.contains('\n'));
+    let mut changes: Vec<String> = Vec::new();
+    for op in capture_diff_slices(Algorithm::Myers, &keys(old), &keys(new)) {
+        let (tag, dropped, added) = op.as_tag_tuple();
+        let [was, is] = [&old[dropped.clone()], &new[added.clone()]];
+        let subject = if changes.is_empty() { path } else { "and" };
+        match tag {
+            DiffTag::Equal => {}
+            DiffTag::Insert => changes.push(format!("{subject} adds {}", Value::from(is))),
+            DiffTag::Delete => changes.push(format!("{subject} drops {}", Value::from(was))),
+            DiffTag::Replace if was.len() == is.len() && is.iter().all(has_parts) => {
+                for (at, (was, is)) in added.zip(was.iter().zip(is)) {
+                    changes.extend(edits(FieldPath::default(), was, is).iter().map(|edit| {
+                        let field = &edit.path;
+                        let dot = if field.0.is_empty() { "" } else { "." };
+                        let path = format!("{path}[{at}]{dot}{field}");
+                        describe_change(&path, field.get(was), field.get(is))
+                    }));
+                }
+            }
+            DiffTag::Replace => {
+                let flag = new[..added.start].last();
+                let flag = flag.filter(|flag| is_flag(flag) && !is.first().is_some_and(is_flag));
+                let [was, is] = [was, is]
+                    .map(|items| flag.into_iter().chain(items).cloned().collect::<Value>());
+                changes.push(format!("{subject} changes {was} → {is}"));
+            }
+        }
+    }
+    if changes.is_empty() {
+        return format!("{path} changes in a masked item");
+    }
+    changes.join(", ")
 }
 
 /// Like [`changed_values`], for the fields of an applied configuration that now have another value.

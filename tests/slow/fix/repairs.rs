@@ -303,3 +303,78 @@ fn a_new_service_account_name_is_set_back_because_removing_it_has_no_effect() {
         "{fix:?}"
     );
 }
+
+/// Returns the commit in the diagnosis of `web`, which crashes since a commit changed these files.
+fn blamed(files: &[(&str, &str)], changed: &[(&str, &str)], args: &[&str]) -> Option<Value> {
+    let repo = repository(files)?;
+    let good = repo.git(&["rev-parse", "HEAD"]);
+    let bad = commit(&repo, 3610, changed);
+    repo.git(&["push"]);
+    let cluster = Cluster::healthy()
+        .container("web", json!({"args": args}))
+        .crashing("web")
+        .log("web", "Error: unknown flag: --max-idle\n");
+    let mut app = repo.application("shop", "shop", &[cluster.object("Deployment", "web")]);
+    app["status"]["history"] = json!([synced(&good, 86_000), synced(&bad, 3600)]);
+    let arguments = ["diagnose", "deploy/shop/web", "-o", "json"];
+    let json = run(&repo, &with_app(cluster, app), &arguments).stdout;
+    let diagnosis: Value = serde_json::from_str(&json).unwrap();
+    assert_eq!(diagnosis["commit"]["id"], bad, "{json}");
+    Some(diagnosis["commit"].clone())
+}
+
+#[test]
+fn a_commit_is_shown_by_the_items_and_the_file_that_it_changed() {
+    if !is_installed("helm") {
+        return;
+    }
+    let template = "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: web}\nspec:\n  template:\n    spec:\n      \
+        containers:\n      - name: app\n        image: registry.example/app:1\n        args: {{ toJson .Values.flags }}\n";
+    let commented = format!("# The shop.\n{template}");
+    let values = |flags: &[&str]| format!("size: 1\nflags:\n- '{}'\n", flags.join("'\n- '"));
+    let old = ["--port", "80", "--password", "hunter2", "--workers", "4"];
+    let chart = [
+        (
+            "shop/Chart.yaml",
+            "apiVersion: v2\nname: shop\nversion: 1.0.0\n",
+        ),
+        ("shop/templates/web.yaml", template),
+        ("shop/values.yaml", &values(&old)),
+    ];
+    for (flags, template, line, change) in [
+        (
+            [&old[..], &["--max-idle", "9"]].concat(),
+            template,
+            9,
+            r#"args adds ["--max-idle","9"]"#,
+        ),
+        (
+            [&["--max-idle"], &old[1..]].concat(),
+            &*commented,
+            3,
+            r#"args changes ["--port"] → ["--max-idle"]"#,
+        ),
+        (
+            [&old[..5], &["--max-idle"]].concat(),
+            template,
+            8,
+            r#"args changes ["4"] → ["--max-idle"]"#,
+        ),
+    ] {
+        let changed = [
+            ("shop/values.yaml", &*values(&flags)),
+            ("shop/templates/web.yaml", template),
+        ];
+        let Some(commit) = blamed(&chart, &changed, &flags) else {
+            return;
+        };
+        assert_eq!(
+            (&commit["file"], &commit["line"]),
+            (&json!("shop/values.yaml"), &json!(line))
+        );
+        assert_eq!(
+            commit["changes"],
+            json!([format!("containers[name=app].{change}")])
+        );
+    }
+}
