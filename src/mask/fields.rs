@@ -186,9 +186,13 @@ fn mask_helm_values(helm: &mut Map<String, Value>) {
     if let Some(values) = helm.get_mut("valuesObject") {
         mask_by_key("", values, false);
     }
-    let Some(Value::String(text)) = helm.get_mut("values") else {
-        return;
-    };
+    if let Some(Value::String(text)) = helm.get_mut("values") {
+        mask_values_text(text);
+    }
+}
+
+/// Masks Helm values in YAML. A text that cannot be parsed is masked whole.
+pub(super) fn mask_values_text(text: &mut String) {
     let written = crate::yaml::value(text).ok().and_then(|mut values: Value| {
         mask_by_key("", &mut values, false);
         mask_fields(&mut values);

@@ -5,6 +5,7 @@ mod command;
 mod committed;
 mod config;
 mod diff;
+mod embedded;
 mod fields;
 mod line;
 mod log;
@@ -80,7 +81,7 @@ pub(crate) fn sanitize_keeping_writers(object: &mut Value) {
 }
 
 /// Masks an object whose schema is unknown: strings in and below fields with secret-like names, and
-/// embedded files, which may contain anything. References to Secrets are kept.
+/// the secrets in embedded files. References to Secrets are kept.
 pub(crate) fn mask_by_field_name(object: &mut Value) {
     for (name, value) in object.as_object_mut().into_iter().flatten() {
         if name != "metadata" {
@@ -97,6 +98,7 @@ fn mask_field(name: &str, value: &mut Value, is_below_secret: bool) {
             let is_secret = is_secret || SECRET_FIELDS.contains(&name);
             let is_reference = fields.contains_key("name") && !SECRET_FIELDS.contains(&name);
             let has_remote_ref = fields.contains_key(fields::REMOTE_REF);
+            embedded::mask_named_content(fields);
             for (name, value) in fields {
                 if fields::is_key_name(name, has_remote_ref) {
                     continue;
@@ -115,8 +117,10 @@ fn mask_field(name: &str, value: &mut Value, is_below_secret: bool) {
                 .iter()
                 .any(|keyword| lower.contains(keyword));
             let is_secret = is_secret && (groups_secrets(name) || !is_service_address(text));
-            if !is_message && (is_secret || text.trim_end().contains('\n')) {
-                *text = MASK.into();
+            match (is_message, is_secret) {
+                (true, _) => {}
+                (false, true) => *text = MASK.into(),
+                (false, false) => embedded::mask_file(name, text),
             }
         }
         _ => {}

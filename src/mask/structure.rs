@@ -226,6 +226,10 @@ impl Structure {
         let field = named.unwrap_or_else(|| child(parent, key));
         let name = if is("name") || is("key") {
             Some(child(Field::default(), scalar(value))).filter(|name| !name.is_plain())
+        } else if is("path") && name.is_none() && scalar(value).starts_with('/') {
+            // The field that a JSON patch sets.
+            let path = scalar(value).replace('/', ".");
+            Some(child(Field::default(), &path)).filter(|name| !name.is_plain())
         } else if named.is_none() {
             name
         } else {

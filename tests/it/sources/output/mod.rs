@@ -1,6 +1,7 @@
 //! What the commands and the console print about a dump with broken files or unusual text.
 
 mod cluster_text;
+mod embedded_files;
 mod skipped_files;
 
 use std::{fs, path::Path, process::Command};
