@@ -35,7 +35,7 @@ impl Alert {
 /// The alerts that have fired and ended in the last days.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct PastAlerts {
-    /// Each with the period in which it fired. They have only the labels that name an object.
+    /// Each with the period in which it fired. They have no annotations.
     pub ended: Vec<(Alert, [Time; 2])>,
     /// The periods for which Prometheus has samples. Of any other time, it cannot tell.
     pub recorded: Vec<[Time; 2]>,

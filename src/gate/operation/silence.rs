@@ -10,7 +10,7 @@ use super::{
 use crate::{
     domain::{Alert, INLINE_MASK, Matchers, ObjectRef, Text, Time, counted},
     gate::{DataAtRisk, ImpactLevel, ImpactLine, Target, Tier, model::stakes::Stakes},
-    insight::alerts::{LinkedAlert, gap},
+    insight::alerts::{LinkedAlert, read_gap},
     inventory::{Inventory, SourceState, SourceStatus},
     text::{shell_word, shell_words},
 };
@@ -208,7 +208,7 @@ pub(crate) fn alertmanager(inventory: &Inventory) -> Result<&SourceStatus, Strin
     let Some(status) = &monitoring.alertmanager else {
         return Err("no Alertmanager is known: see [alertmanager] in the configuration".into());
     };
-    match (gap(inventory), &monitoring.alerts) {
+    match (read_gap(inventory), &monitoring.alerts) {
         (None, Some(firing)) if firing.silences_checked => Ok(status),
         (Some((_, reason)), _) => Err(format!("the alerts were not checked: {reason}")),
         (None, _) => Err("Alertmanager was not read".into()),

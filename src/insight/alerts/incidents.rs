@@ -2,7 +2,7 @@
 
 use std::{cmp::Reverse, collections::BTreeMap};
 
-use super::{AlertSeverity, Alerts, LinkedAlert};
+use super::{AlertSeverity, Alerts, Clusters, LinkedAlert};
 use crate::{
     domain::{CompactSort, ObjectRef, Text},
     insight::incidents::{Incident, Severity},
@@ -73,14 +73,18 @@ impl AlertIncidents {
                 (None, _) => alone.entry(linked.alert.name()).or_default().push(linked),
             }
         }
-        incidents.extend(alone.values().filter_map(|alerts| incident(alerts)));
+        let clusters = Clusters::of(inventory);
+        let own = alone
+            .values()
+            .filter_map(|alerts| incident(alerts, &clusters));
+        incidents.extend(own);
         // stable, so an incident with a cause stays above the alerts of its severity
         incidents.compact_sort_by_key(|incident| Reverse(incident.severity));
     }
 }
 
 /// Builds the incident of alerts that have one name, the most severe first.
-fn incident(alerts: &[&LinkedAlert]) -> Option<Incident> {
+fn incident(alerts: &[&LinkedAlert], clusters: &Clusters<'_>) -> Option<Incident> {
     let first = alerts.first()?;
     let name = first.alert.name();
     let summary = first.alert.summary();
@@ -98,6 +102,8 @@ fn incident(alerts: &[&LinkedAlert]) -> Option<Incident> {
     if alerts.len() > 1 {
         title.push_str(&format!(" ×{}", alerts.len()));
     }
+    let remark = clusters.remark(alerts.iter().map(|linked| &linked.alert));
+    title.push_str(&clean(&remark));
     if let Some(summary) = summary {
         title.push_str(&format!(": {}", fit(&clean(summary), SUMMARY_WIDTH)));
     }

@@ -2,7 +2,7 @@
 
 use std::{cmp::Reverse, sync::Arc};
 
-use super::{AlertSeverity, incidents::incident_id, join::IncidentIndex, object::object_of};
+use super::{AlertSeverity, Clusters, incidents::incident_id, join::IncidentIndex};
 use crate::{
     domain::{Alert, CompactSort, ObjectRef, Text},
     insight::incidents::Incident,
@@ -28,15 +28,21 @@ pub(crate) struct IncidentRef {
     pub subject: ObjectRef,
 }
 
-impl LinkedAlert {
+impl Alert {
     /// Returns the namespace of its object, or else the one in its labels; may be empty.
-    pub(crate) fn namespace(&self) -> &str {
-        match &self.object {
+    pub(crate) fn namespace<'a>(&'a self, object: Option<&'a ObjectRef>) -> &'a str {
+        match object {
             // the installation takes the place of the namespace
             Some(object) if object.kind.starts_with(char::is_lowercase) => "",
             Some(object) => &object.key.namespace,
-            None => self.alert.subject_label("namespace").unwrap_or_default(),
+            None => self.subject_label("namespace").unwrap_or_default(),
         }
+    }
+}
+
+impl LinkedAlert {
+    pub(crate) fn namespace(&self) -> &str {
+        self.alert.namespace(self.object.as_ref())
     }
 
     /// Returns its object, if that is in the inventory.
@@ -68,14 +74,16 @@ impl Alerts {
     /// Links the alerts to their objects and to `incidents`. Returns `None` if none were read.
     pub(crate) fn link(inventory: &Inventory, incidents: &[Incident]) -> Option<Self> {
         let source = inventory.monitoring().alerts.clone()?;
+        let clusters = Clusters::of(inventory);
         let problems = source.alerts.iter();
+        let problems = problems.filter(|alert| !clusters.is_foreign(alert));
         let problems = problems.filter_map(|alert| Some((alert, alert.severity()?)));
         let (silenced, active): (Vec<_>, Vec<_>) =
             problems.partition(|(alert, _)| alert.suppressed);
         let silenced = source.silences_checked.then_some(silenced.len());
         let index = IncidentIndex::new(inventory, if active.is_empty() { &[] } else { incidents });
         let link = |(alert, severity): (&Alert, AlertSeverity)| {
-            let object = object_of(inventory, alert);
+            let object = clusters.object_of(alert);
             let joined = object
                 .as_ref()
                 .and_then(|object| index.explaining(alert, object));
@@ -116,11 +124,12 @@ impl Alerts {
     pub(crate) fn named(inventory: &Inventory, name: &str) -> Vec<LinkedAlert> {
         let source = inventory.monitoring().alerts.iter();
         let all = source.flat_map(|source| &source.alerts);
-        all.filter(|alert| alert.name() == name && !alert.suppressed)
+        let clusters = Clusters::of(inventory);
+        all.filter(|alert| alert.name() == name && !alert.suppressed && !clusters.is_foreign(alert))
             .filter_map(|alert| {
                 Some(LinkedAlert {
                     severity: alert.severity()?,
-                    object: object_of(inventory, alert),
+                    object: clusters.object_of(alert),
                     alert: alert.clone(),
                     incident: None,
                 })
@@ -157,6 +166,11 @@ impl Alerts {
 /// Returns what is not known about the alerts, and why. Returns `None` if they are known in full,
 /// or if no server is configured.
 pub(crate) fn gap(inventory: &Inventory) -> Option<(&'static str, String)> {
+    read_gap(inventory).or_else(|| Clusters::of(inventory).gap())
+}
+
+/// Like [`gap`], but only for what the servers have not delivered.
+pub(crate) fn read_gap(inventory: &Inventory) -> Option<(&'static str, String)> {
     let monitoring = inventory.monitoring();
     let servers = [
         ("Alertmanager", &monitoring.alertmanager),

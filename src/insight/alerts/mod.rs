@@ -1,6 +1,7 @@
 //! Links firing alerts to the objects that they are about and to the incidents that they are a
 //! symptom of. An alert is evidence that something is wrong, never its cause.
 
+mod clusters;
 mod fields;
 mod incidents;
 mod join;
@@ -13,7 +14,7 @@ mod topic;
 mod topic_causes;
 mod words;
 
+pub(crate) use clusters::Clusters;
 pub(crate) use fields::AlertSeverity;
 pub(crate) use incidents::{AlertIncidents, is_alert};
-pub(crate) use linked::{Alerts, LinkedAlert, gap};
-pub(crate) use object::object_of;
+pub(crate) use linked::{Alerts, LinkedAlert, gap, read_gap};

@@ -57,7 +57,7 @@ const EXPORTERS: [&str; 8] = [
 const TARGET_WORDS: &str = "pod container target scrape exporter throttling";
 
 /// Returns the object that an alert is about. A deleted pod or Job stands for its workload.
-pub(crate) fn object_of(inventory: &Inventory, alert: &Alert) -> Option<ObjectRef> {
+pub(super) fn object_of(inventory: &Inventory, alert: &Alert) -> Option<ObjectRef> {
     if let Some((kind, rest)) = alert.label("id").and_then(|id| id.split_once('/'))
         && matches!(kind, "lxc" | "qemu" | "node" | "storage")
     {

@@ -81,7 +81,7 @@ impl RuleAlerts {
 }
 
 /// Masks labels: the `instance` of a probe is a URL, which may have a password.
-fn labels(mut all: BTreeMap<Text, Text>) -> BTreeMap<Text, Text> {
+pub(super) fn labels(mut all: BTreeMap<Text, Text>) -> BTreeMap<Text, Text> {
     for value in all.values_mut() {
         if let Some(masked) = Masked::message(value).changed(value) {
             *value = masked.into();

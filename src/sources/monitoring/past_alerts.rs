@@ -3,6 +3,7 @@
 use std::cmp::Reverse;
 
 use super::{
+    alerts::labels,
     error::MonitoringError,
     prometheus::{Partial, Prometheus},
     queries::{ALERT_WINDOW, ENDED_ALERTS, RECORDED, RECORDED_WINDOW},
@@ -21,7 +22,7 @@ pub(super) async fn read(
     let mut ended = Vec::new();
     for series in data {
         let alert = Alert {
-            labels: series.labels,
+            labels: labels(series.labels),
             ..Alert::default()
         };
         let periods = periods(&series.samples).into_iter();

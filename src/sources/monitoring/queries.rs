@@ -87,8 +87,9 @@ pub(super) const THROTTLING: &str = r#"topk(500,
   > 0.05
 )"#;
 
-/// The alerts that have fired, and no longer do.
-pub(super) const ENDED_ALERTS: &str = r#"max by (alertname, severity, namespace, pod, node) (
+/// The alerts that have fired, and no longer do. Almost any label may name the object, so only those
+/// that say how it was scraped are dropped.
+pub(super) const ENDED_ALERTS: &str = r#"max without (alertstate, endpoint, metrics_path, prometheus, prometheus_replica) (
   max_over_time(ALERTS{alertstate="firing"}[1m]) unless ALERTS{alertstate="firing"} @ end()
 )"#;
 

@@ -1,5 +1,6 @@
 //! What the commands and the console print about a dump with broken files or unusual text.
 
+mod alert_clusters;
 mod cluster_text;
 mod embedded_files;
 mod skipped_files;

@@ -76,6 +76,16 @@ fn check_forecasts(report: &Value, now: Timestamp) {
     assert_eq!(all.len(), 5, "{all:#?}");
 }
 
+fn check_ended_alerts(report: &Value) {
+    let lines = report["morning"]["lines"].as_array().unwrap();
+    for text in [
+        "alert VolumeFull fired for pvc/default/level",
+        "alert JobFailed fired for job/default/export",
+    ] {
+        assert!(lines.iter().any(|line| line["text"] == text), "{lines:#?}");
+    }
+}
+
 async fn check_throttling(cluster: &Cluster) {
     let diagnose = async |pod| text(&redbutton(cluster, "admin", &["diagnose", pod]).await);
     let slow = flat(&diagnose("pod/default/slow").await);
@@ -144,6 +154,7 @@ async fn a_filling_volume_gets_its_date_and_every_query_returns_the_expected_val
     let report = json_report(&cluster, "admin").await;
     assert_eq!(source(&report, "prometheus"), "live: ");
     check_forecasts(&report, now);
+    check_ended_alerts(&report);
     check_throttling(&cluster).await;
     check_peak_memory(&cluster).await;
     check_nodes(&cluster);

@@ -181,6 +181,18 @@ impl Samples {
         self.gauge(memory, &labels("worker", "", 4), 2.0 * GIB);
         self.gauge(memory, &labels("worker-other", "app", 5), 3.0 * GIB);
     }
+
+    /// Adds alerts that also name their scrape target. The kubelet of the first changes while it fires.
+    fn ended_alerts(&mut self) {
+        let firing = "alertstate='firing',severity='warning',namespace='default'";
+        let volume = "alertname='VolumeFull',persistentvolumeclaim='level',service='kubelet'";
+        for (node, days) in [("operator", -0.5..-0.4), ("labelled", -0.41..-0.3)] {
+            let labels = format!("{firing},{volume},node='{node}'");
+            self.add("ALERTS", &labels, days, |_| 1.0);
+        }
+        let labels = format!("{firing},alertname='JobFailed',job_name='export',pod='idle'");
+        self.add("ALERTS", &labels, -0.2..-0.1, |_| 1.0);
+    }
 }
 
 /// Returns all series. `now` is in seconds since the epoch.
@@ -190,5 +202,6 @@ pub fn all(now: i64) -> String {
     samples.nodes();
     samples.storage();
     samples.containers();
+    samples.ended_alerts();
     samples.text + "# EOF\n"
 }

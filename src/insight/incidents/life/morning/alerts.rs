@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use super::{Episode, LineKind, MorningLine, Night};
 use crate::{
-    domain::{ObjectRef, Time, seconds_between},
+    domain::{CompactSort, ObjectRef, Time, seconds_between},
     insight::{
-        alerts::{AlertSeverity, is_alert, object_of},
+        alerts::{AlertSeverity, Clusters, is_alert},
         incidents::life::episode::lasting,
     },
 };
@@ -22,11 +22,24 @@ const MIN_GAP_SECS: i64 = 900;
 pub(super) struct Fired<'a> {
     pub name: &'a str,
     object: Option<ObjectRef>,
+    /// Names its cluster, if that may be another one.
+    cluster: String,
     is_critical: bool,
     period: [Time; 2],
 }
 
 impl Fired<'_> {
+    fn has_subject_of(&self, other: &Self) -> bool {
+        self.object == other.object && self.cluster == other.cluster
+    }
+
+    /// Whether a later series is the same alert with other labels, as after a restart of its exporter.
+    fn goes_on_as(&self, later: &Self) -> bool {
+        self.name == later.name
+            && self.has_subject_of(later)
+            && seconds_between(self.period[1], later.period[0]) <= STEP_SECS
+    }
+
     /// Whether it fired during an episode, and is about its objects or came with the absence of a node.
     pub(super) fn belongs_to(&self, episode: &Episode) -> bool {
         let [from, to] = self.period;
@@ -51,18 +64,35 @@ pub(super) fn fired(night: Night<'_>) -> Vec<Fired<'_>> {
     let ended = history
         .flat_map(|history| &history.past_alerts)
         .flat_map(|past| &past.ended);
-    let own = ended.filter(|(alert, [_, end])| {
+    let clusters = Clusters::of(inventory);
+    let mut own = Vec::from_iter(ended.filter(|(alert, [_, end])| {
         *end >= night.since
             && alert.severity() >= Some(AlertSeverity::Warning)
-            && night.shows(alert.label("namespace").unwrap_or_default())
-    });
-    own.map(|(alert, period)| Fired {
-        name: alert.name(),
-        object: object_of(inventory, alert).map(|object| lasting(inventory, &object)),
-        is_critical: alert.severity() == Some(AlertSeverity::Critical),
-        period: *period,
-    })
-    .collect()
+            && !clusters.is_foreign(alert)
+    }));
+    own.compact_sort_by_key(|(_, [start, _])| *start);
+    let mut all: Vec<Fired<'_>> = Vec::new();
+    for (alert, period) in own {
+        let object = clusters.object_of(alert);
+        if !night.shows(alert.namespace(object.as_ref())) {
+            continue;
+        }
+        let next = Fired {
+            name: alert.name(),
+            object: object.map(|object| lasting(inventory, &object)),
+            cluster: clusters.remark(std::iter::once(alert)),
+            is_critical: alert.severity() == Some(AlertSeverity::Critical),
+            period: *period,
+        };
+        match all.iter_mut().rfind(|earlier| earlier.goes_on_as(&next)) {
+            Some(earlier) => {
+                earlier.period[1] = earlier.period[1].max(next.period[1]);
+                earlier.is_critical |= next.is_critical;
+            }
+            None => all.push(next),
+        }
+    }
+    all
 }
 
 /// Returns a line for each name of an alert, and one for what is not known.
@@ -75,16 +105,20 @@ pub(super) fn lines<'a>(
         by_name.entry(alert.name).or_default().push(alert);
     }
     let lines = by_name.into_iter().map(|(name, all)| {
-        let text = match all.as_slice() {
-            [
-                Fired {
-                    object: Some(object),
-                    ..
-                },
-            ] => format!("alert {name} fired for {}", object.short()),
-            [_] => format!("alert {name} fired"),
-            several => format!("alert {name} fired {} times", several.len()),
-        };
+        let mut text = format!("alert {name} fired");
+        if all.len() > 1 {
+            text += &format!(" {} times", all.len());
+        }
+        let is_shared = |first: &&Fired<'_>| all.iter().all(|other| other.has_subject_of(first));
+        if let Some(first) = all.first().filter(is_shared) {
+            text.extend(
+                first
+                    .object
+                    .iter()
+                    .map(|object| format!(" for {}", object.short())),
+            );
+            text += &first.cluster;
+        }
         let from = all.iter().map(|alert| alert.period[0]).min();
         MorningLine {
             to: all.iter().map(|alert| alert.period[1]).max(),
