@@ -2,7 +2,7 @@
 //! attachment, and the policies on the way out.
 
 use crate::{
-    domain::{Backend, Claim, Container, Kind, Labels, NetworkPolicy, Pod, join_truncated},
+    domain::{Backend, Claim, Container, Kind, Labels, NetworkPolicy, Peer, Pod, join_truncated},
     insight::diagnosis::{
         Evidence, Origin,
         engine::{context::Context, signal::field},
@@ -111,10 +111,7 @@ fn addresses(settings: &Settings<'_>, error: &ErrorText) -> Vec<Evidence> {
 fn egress(policy: &NetworkPolicy) -> Evidence {
     let rules = policy.rules_for(false).count();
     let peers = policy.rules_for(false).flat_map(|rule| &rule.peers);
-    let blocks: Vec<&str> = peers
-        .map(|peer| &*peer.cidr)
-        .filter(|block| !block.is_empty())
-        .collect();
+    let blocks: Vec<String> = peers.filter_map(Peer::block).collect();
     let text = match (rules, blocks.is_empty()) {
         (0, _) => "applies to the pod, and has no rule".to_owned(),
         (_, true) => "applies to the pod, and has no ipBlock".to_owned(),
