@@ -64,7 +64,11 @@ pub(crate) fn text(
             clean(&cause.title),
             cause.label()
         ));
-        out.push_str(&format!("   fix at {}\n", clean(&cause.object.short())));
+        out.push_str(&format!(
+            "   fix at {}{}\n",
+            clean(&cause.object.short()),
+            clean(&cause.fix.place_in_git())
+        ));
         // Where the cause is in doubt, the reader needs the facts.
         let quotes = match index {
             0 if cause.confidence < confidence::STRONG => 14,

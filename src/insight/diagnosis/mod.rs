@@ -203,6 +203,7 @@ pub(crate) fn diagnose_sharing(
     };
     let mut found = found.filter(|found| keep.accepts(found));
     if let Some(found) = &mut found {
+        found.drop_repeated_checks();
         conclude::mask::mask(found);
     }
     (found, cx.inputs.into_inner())

@@ -17,8 +17,8 @@ use super::{
 use crate::domain::{Container, Labels, ObjectRef, Pod, Service, Text, Workload};
 
 /// Placeholders that most findings have, and that no built-in fix reads.
-const WORDING: &str = "again app classes controller declared image kind mentioned name node ns \
-    object path pod shared_class storage_network subject target workload";
+const WORDING: &str = "again app classes controller declared driver_workload image kind mentioned name node ns \
+    object path pod shared_class storage_network subject target with_restart workload";
 
 /// The values that a finding hands over to a fix. They are not masked, so this is not `Debug`.
 #[derive(Clone, PartialEq)]

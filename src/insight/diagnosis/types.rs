@@ -158,6 +158,24 @@ pub struct Fix {
     pub verify: Vec<String>,
     /// The preferred way to apply the fix.
     pub via: Via,
+    /// The Application that deploys the manifest to change, if the fix is a commit.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub app: Option<String>,
+    /// The path in Git that this Application renders.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub path: Option<String>,
+}
+
+impl Fix {
+    /// Says where in Git it belongs, to follow the name of its object. Empty if that is not known.
+    pub(crate) fn place_in_git(&self) -> String {
+        match (&self.app, &self.path) {
+            (Some(app), Some(path)) if !path.is_empty() => {
+                format!(", in Git under {path} (Application {app})")
+            }
+            _ => String::new(),
+        }
+    }
 }
 
 /// Result of a check.

@@ -96,26 +96,24 @@ fn every_lab_fault_has_an_incident_with_the_right_root() {
 
 /// An application's sync options are not in the manifests that it deploys.
 #[test]
-fn commit_step_points_to_where_the_changed_field_is_declared() {
+fn a_fix_points_to_where_the_changed_field_is_declared() {
     let found = survey(&Lab::read().input());
-    let last_step = |id: &str| {
+    let fix = |id: &str| {
         let mut causes = found
             .diagnoses
             .values()
             .flat_map(|diagnosis| &diagnosis.causes);
-        let steps = &causes.find(|cause| *cause.id == *id).unwrap().fix.steps;
-        let commits: Vec<&String> = steps
-            .iter()
-            .filter(|step| step.starts_with("Commit"))
-            .collect();
-        assert_eq!(commits.len(), 1, "{steps:?}");
-        commits[0]
+        &causes.find(|cause| *cause.id == *id).unwrap().fix
     };
-    assert!(last_step("oom-killed").contains("apps/nautobot"));
-    let step = last_step("crd-annotation-too-long");
+    assert_eq!(
+        fix("oom-killed").path.as_deref(),
+        Some("apps/nautobot/overlays/prod")
+    );
+    let options = fix("crd-annotation-too-long");
+    assert_eq!(options.path, None);
     assert!(
-        step.contains("Application itself") && !step.contains("external-secrets"),
-        "{step}"
+        options.summary.contains("Application itself"),
+        "{options:?}"
     );
 }
 

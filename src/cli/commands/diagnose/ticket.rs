@@ -41,11 +41,12 @@ pub(super) fn diagnosis(diagnosis: &Diagnosis, inventory: &Inventory) -> String 
     for (index, cause) in diagnosis.causes.iter().enumerate() {
         let _ = writeln!(
             out,
-            "\n### {} {} ({})\n\nFix at {}\n",
+            "\n### {} {} ({})\n\nFix at {}{}\n",
             prefix(diagnosis, index),
             text(&cause.title),
             text(&cause.label()),
-            code(&cause.object.short())
+            code(&cause.object.short()),
+            text(&cause.fix.place_in_git())
         );
         for evidence in cause.evidence_in_blocks().take(MAX_EVIDENCE) {
             let source = format!("{}{}", evidence.side(), evidence.reference);

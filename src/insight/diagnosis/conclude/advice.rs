@@ -7,13 +7,15 @@ use regex::Regex;
 use serde_json::Value;
 
 use crate::{
-    domain::{Conditions, Custom, Object, ObjectRef, Pod, secret_patterns::is_secret_name},
+    domain::{
+        Conditions, Custom, Object, ObjectRef, Pod, join_truncated, secret_patterns::is_secret_name,
+    },
     insight::{
         diagnosis::{
             Cause, Evidence, cause_groups, causes,
             engine::{context::Context, findings::Finding, signal::field},
             lookup::{intended, signing_requests},
-            rules::{openshift::olm, storage::lvms},
+            rules::{argocd::immutable, openshift::olm, storage::lvms},
         },
         upgrades::node_update,
         volumes::expansion,
@@ -26,6 +28,9 @@ use crate::{
 static NAMED: LazyLock<Option<Regex>> = LazyLock::new(|| {
     Regex::new(r"(?-u)\b(?:((?:spec|status)(?:\.\w+)+)|([A-Z]\w+) condition)").ok()
 });
+
+/// Maximum number of objects to name beside a missing one.
+const MAX_SIBLINGS: usize = 5;
 
 /// A placeholder and its value.
 type Fact = (&'static str, String);
@@ -45,17 +50,21 @@ pub(super) fn look_up(cx: &Context<'_>, finding: &mut Finding) {
     finding.facts.extend(facts);
 }
 
-/// Names the object that may have been meant in place of a missing one.
+/// Names what exists in place of a missing object: one that may have been meant, or else its siblings.
 pub(super) fn name_intended(inventory: &Inventory, finding: &mut Finding) {
     // a kept volume of that name shows that the name was right
     if finding.facts.contains_key("former") {
         return;
     }
-    let meant = missing_object(inventory, finding)
-        .and_then(|missing| intended::instead_of(inventory, &missing));
-    finding
-        .facts
-        .extend(meant.map(|meant| ("intended_object".into(), meant)));
+    let Some(missing) = missing_object(inventory, finding) else {
+        return;
+    };
+    if let Some(meant) = intended::instead_of(inventory, &missing) {
+        finding.facts.insert("intended_object".into(), meant);
+    } else if let names @ [_, ..] = &intended::siblings(inventory, &missing)[..] {
+        let names = join_truncated(names, MAX_SIBLINGS);
+        finding.facts.insert("siblings".into(), names);
+    }
 }
 
 fn missing_object(inventory: &Inventory, finding: &Finding) -> Option<ObjectRef> {
@@ -69,6 +78,8 @@ fn missing_object(inventory: &Inventory, finding: &Finding) -> Option<ObjectRef>
     };
     match &*finding.runbook {
         causes::PROJECT_MISSING => beside("AppProject", finding.facts.get("absent_project")?),
+        causes::BACKEND_SERVICE_MISSING => beside("Service", finding.facts.get("service")?),
+        causes::SNAPSHOT_SOURCE_MISSING => beside("VolumeSnapshot", finding.facts.get("source")?),
         causes::COMPANION_MISSING => {
             let (kind, name) = finding.facts.get("missing")?.split_once(' ')?;
             beside(kind, name)
@@ -95,6 +106,9 @@ fn facts_for(cx: &Context<'_>, finding: &Finding) -> Option<Vec<Fact>> {
                 "near",
                 intended::similar_name(inventory, &finding.object)?,
             )])
+        }
+        causes::IMMUTABLE_FIELD | causes::PVC_SHRINK_FORBIDDEN => {
+            immutable::facts(inventory, finding)
         }
         causes::IMAGE_PULL_AUTH => {
             pull_secrets(inventory, inventory.pods.get(&finding.object.key)?)

@@ -11,6 +11,7 @@ mod log_context;
 pub(super) mod mask;
 mod outdated;
 mod own_error;
+mod owner;
 mod place;
 mod rank;
 mod remedy;
@@ -119,7 +120,7 @@ pub(super) fn cause(cx: &Context<'_>, subject: &ObjectRef, finding: &mut Finding
     advice::name_intended(cx.inventory(), finding);
     let mut cause = render::cause(cx, finding);
     place::to_template(cx, &mut cause);
-    vm::name_fields(&mut cause);
+    owner::name_in_steps(cx, &mut cause);
     cause
 }
 

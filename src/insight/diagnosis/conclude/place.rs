@@ -1,11 +1,12 @@
 //! Finds the object to change, which is often not the one on which a cause shows.
 
+use super::owner::{is_in_manifest, label, with_name};
 use crate::{
     domain::{Claim, Kind, Object, ObjectRef, Workload},
     insight::{
         diagnosis::{
-            Cause, Via, causes,
-            engine::{context::Context, findings::Finding},
+            Cause, Facts, causes,
+            engine::{context::Context, findings::Finding, placeholders::target},
             lookup::{csi_drivers, shares::Share},
             rules::{messages, openshift::cluster_version::is_shipped, secrets::issuance},
         },
@@ -27,6 +28,7 @@ const IN_CLAIM_SPEC: [&str; 9] = [
     causes::DATAVOLUME_TOO_SMALL,
 ];
 const CLAIM_TEMPLATES: &str = "spec.volumeClaimTemplates";
+const POD_TEMPLATE: &str = "spec.template";
 /// The most generated objects between a cause and its source: a PVC and its DataVolume.
 const MAX_GENERATIONS: usize = 2;
 
@@ -74,17 +76,16 @@ pub(super) fn at_source(cx: &Context<'_>, mut finding: Finding) -> Finding {
         _ => None,
     };
     finding.object = source.unwrap_or(finding.object);
-    let configuration = driver_configuration(cx, &finding.object);
-    finding
-        .facts
-        .extend(configuration.map(|name| ("driver_config".into(), name)));
+    let driver = driver_facts(cx, &finding.object);
+    finding.facts.extend(driver.into_iter().flatten());
     finding
 }
 
-/// Names the configuration of the CSI driver that an object is a part of, or that provisions it.
-fn driver_configuration(cx: &Context<'_>, object: &ObjectRef) -> Option<String> {
-    let driver = provisioner(cx, object);
-    let spec = match cx.inventory().object(driver.as_ref().unwrap_or(object))? {
+/// Names the configuration of the CSI driver that an object is a part of, or that provisions it, and the
+/// command that makes the driver read it again.
+fn driver_facts(cx: &Context<'_>, object: &ObjectRef) -> Option<Facts> {
+    let driver = provisioner(cx, object).unwrap_or_else(|| object.clone());
+    let spec = match cx.inventory().object(&driver)? {
         Object::Pod(pod) => pod.spec.clone(),
         Object::Workload(workload) => workload.template.clone(),
         _ => return None,
@@ -92,7 +93,16 @@ fn driver_configuration(cx: &Context<'_>, object: &ObjectRef) -> Option<String> 
     if !csi_drivers::is_driver(&spec) {
         return None;
     }
-    csi_drivers::configuration(&spec)
+    let configuration = csi_drivers::configuration(&spec);
+    let mut facts = Facts::from_iter(configuration.map(|name| ("driver_config".into(), name)));
+    let workload = cx.inventory().workload_of(&driver);
+    if workload.kind != "Pod" {
+        let restart = format!(" with `oc rollout restart {}`", target(&workload));
+        facts.insert("with_restart".into(), restart);
+        let named = label(&workload.kind, &workload.key.name);
+        facts.insert("driver_workload".into(), named);
+    }
+    Some(facts)
 }
 
 fn webhook_configuration(inventory: &Inventory, finding: &Finding) -> Option<ObjectRef> {
@@ -170,10 +180,10 @@ pub(super) fn object_to_change(inventory: &Inventory, finding: &Finding) -> Obje
 pub(super) fn to_template(cx: &Context<'_>, cause: &mut Cause) {
     let inventory = cx.inventory();
     let runbook = cx.input.runbooks.get(&cause.runbook);
-    if runbook.is_none_or(|runbook| runbook.elsewhere || runbook.via != Via::Git) {
+    if !runbook.is_some_and(is_in_manifest) {
         return;
     }
-    let name = |object: &ObjectRef| format!("{} {}", object.kind, object.key.name);
+    let name = |object: &ObjectRef| label(&object.kind, &object.key.name);
     if is_shipped(inventory, &cause.object) {
         cause.fix.summary = format!(
             "OpenShift manages {} and reverts changes to it: check `oc get clusteroperators`, and look for a fix in a newer release",
@@ -186,7 +196,8 @@ pub(super) fn to_template(cx: &Context<'_>, cause: &mut Cause) {
     let sources = std::iter::successors(first, |(at, _)| template_of(cx, at, &cause.id));
     let fix = &mut cause.fix;
     if let Some((source, field)) = sources.take(MAX_GENERATIONS).last() {
-        let is_named = fix.steps.iter().any(|step| step.contains(&field));
+        // A step names the fields of a pod by their path in that template.
+        let is_named = field == POD_TEMPLATE || fix.steps.iter().any(|step| step.contains(&field));
         if !is_named && let Some(step) = fix.steps.first_mut() {
             let source = name(&source);
             let generated = name(&cause.object);
@@ -202,12 +213,15 @@ pub(super) fn to_template(cx: &Context<'_>, cause: &mut Cause) {
     // Only an operator knows which of its fields a workload's setting comes from.
     if let Some(Object::Workload(workload)) = inventory.object(&cause.object)
         && let Some(owner) = workload.meta.controller()
-        && !fix.steps.is_empty()
+        && let Some(step) = fix.steps.first_mut()
     {
         let workload = name(&cause.object);
-        let owner = format!("{} {}", owner.kind, owner.name);
-        let step = format!("Make the change in {owner}, which generates {workload}");
-        fix.steps.insert(1, step);
+        let source = label(&owner.kind, &owner.name);
+        // A name alone may be that of the workload or of a container.
+        let named =
+            with_name(step, &owner.kind, &owner.name).filter(|_| step.contains(&*owner.kind));
+        *step = named.unwrap_or_else(|| format!("In {source}, which generates {workload}: {step}"));
+        fix.summary.clone_from(step);
     }
 }
 
@@ -229,7 +243,7 @@ fn template_of(
         .next()?;
     let field = match (&*generated.kind, inventory.object(&source)?) {
         ("ReplicaSet", Object::Workload(_)) | ("VirtualMachineInstance", Object::Vm(_)) => {
-            "spec.template".into()
+            POD_TEMPLATE.into()
         }
         ("Job", Object::CronJob(_)) => "spec.jobTemplate".into(),
         ("Certificate", Object::Ingress(_)) => "spec.tls and the cert-manager annotations".into(),

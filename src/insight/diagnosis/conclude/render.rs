@@ -1,14 +1,16 @@
 //! Turns a finding into a cause with a title and steps.
 
 use super::{
+    owner::is_in_manifest,
     place::object_to_change,
     steps::{checks, commands, sentences},
+    title::{self, QUOTES},
 };
 use crate::{
-    domain::{ObjectRef, cidr::cidr_contains},
+    domain::{Key, ObjectRef, cidr::cidr_contains},
     insight::{
         diagnosis::{
-            Cause, DiagnosisInput, Evidence, Facts, Fix, Runbook, Via,
+            Cause, DiagnosisInput, Evidence, Facts, Fix, Runbook,
             engine::{
                 context::Context,
                 findings::{Finding, REMAINS},
@@ -25,6 +27,8 @@ use crate::{
 
 /// The start of the step that a cause gets if the rules cannot say what to change.
 pub(crate) const ASK: &str = "Ask a model";
+/// The start of the step that names a setting which the error mentions.
+pub(super) const MENTION: &str = "The error refers to";
 /// Maximum length of a title, in characters. The evidence contains the full quote.
 const MAX_TITLE_CHARS: usize = 280;
 /// Maximum length of an error in a title.
@@ -46,20 +50,19 @@ pub(super) fn cause(cx: &Context<'_>, finding: &Finding) -> Cause {
 pub(super) fn headline(input: &DiagnosisInput<'_>, finding: &Finding) -> Cause {
     let blank = Runbook::default();
     let runbook = input.runbooks.get(&finding.runbook).unwrap_or(&blank);
+    let facts = shorten_errors(qualify_container(title_facts(input, finding)));
     let title = if runbook.title.is_empty() {
         finding.cause.to_string()
     } else {
-        super::title::fill(
-            &runbook.title,
-            &finding.cause,
-            &shorten_errors(qualify_container(title_facts(input, finding))),
-        )
+        title::fill(&runbook.title, &finding.cause, &facts)
     };
     let object = object_to_change(input.inventory, finding);
-    let mut title = with_namespace(title, &object);
+    let is_named = |name: &str| title::names(&title, &runbook.title, &facts, name);
+    let mut line = one_line(&title);
     if let Some(remains) = finding.facts.get(REMAINS) {
-        title = format!("{}; {remains}", title.trim_end_matches('.'));
+        line = format!("{}; {remains}", line.trim_end_matches('.'));
     }
+    let title = with_scope(line, &object, is_named);
     Cause {
         id: finding.cause.clone(),
         title,
@@ -155,7 +158,7 @@ pub(super) fn title_facts(input: &DiagnosisInput<'_>, finding: &Finding) -> Fact
 }
 
 fn shorten_errors(mut facts: Facts) -> Facts {
-    for name in ["error", "message", "why", "logged", "warning"] {
+    for name in QUOTES {
         if let Some(error) = facts.get_mut(name) {
             *error = gist(error, MAX_ERROR_CHARS);
         }
@@ -181,15 +184,14 @@ fn qualify_container(mut facts: Facts) -> Facts {
 fn fix(cx: &Context<'_>, finding: &Finding, runbook: &Runbook) -> Fix {
     let facts = &finding.facts;
     let display_facts = shorten_errors(title_facts(&cx.input, finding));
-    let mut steps = sentences(cx, finding, &runbook.fix, &display_facts);
+    let (mut steps, lossy) = sentences(cx, finding, &runbook.fix, &display_facts);
     let is_specific = !steps.is_empty();
-    if let Some(meant) = facts.get("intended_object") {
-        steps.insert(
-            0,
-            format!(
-                "Check whether {meant} was meant, and if so correct the reference or that object"
-            ),
-        );
+    if let Some(step) = steps.first_mut() {
+        if let Some(meant) = facts.get("intended_object") {
+            *step = format!("Check whether {meant}, which exists, was meant. {step}");
+        } else if let Some(names) = facts.get("siblings") {
+            *step = format!("{step}. The names that exist are {names}");
+        }
     }
     if let Some(setting) = facts.get("mentioned") {
         // Without a cause, the setting is the best lead.
@@ -198,9 +200,11 @@ fn fix(cx: &Context<'_>, finding: &Finding, runbook: &Runbook) -> Fix {
         } else {
             0
         };
-        steps.insert(position, format!("The error refers to {setting}"));
+        steps.insert(position, format!("{MENTION} {setting}"));
     }
-    if let Some((sibling, logged)) = facts.get("sibling").zip(facts.get("logged")) {
+    if let Some((sibling, logged)) = facts.get("sibling").zip(facts.get("logged"))
+        && !runbook.title.contains("{logged}")
+    {
         steps.push(format!(
             "Check whether this explains it: {sibling} logs: {logged}"
         ));
@@ -212,18 +216,11 @@ fn fix(cx: &Context<'_>, finding: &Finding, runbook: &Runbook) -> Fix {
             .map(|subject| format!("{ASK}: `redbutton diagnose {} --ask`", shell_word(subject)));
         steps.extend(ask);
     }
+    steps.extend(lossy);
     let summary = steps.first().cloned().unwrap_or_default();
-    if let Some(path) = facts.get("path")
-        && runbook.via == Via::Git
-        && !runbook.elsewhere
-        && !facts.contains_key("expansion")
-        && is_specific
-    {
-        let app = facts.get("app").map_or("", String::as_str);
-        steps.push(format!(
-            "Commit and push, then let Argo CD sync {app}. It renders {path}"
-        ));
-    }
+    let is_in_git = is_specific && is_in_manifest(runbook) && !facts.contains_key("expansion");
+    let source = facts.get("app").zip(facts.get("path"));
+    let (app, path) = source.filter(|_| is_in_git).unzip();
     let manual = commands(cx, finding, &runbook.glass).into_iter();
     steps.extend(manual.map(|command| format!("Break-glass: {command}")));
     let fix = Fix {
@@ -231,14 +228,16 @@ fn fix(cx: &Context<'_>, finding: &Finding, runbook: &Runbook) -> Fix {
         steps,
         verify: checks(cx, finding, &runbook.verify),
         via: runbook.via,
+        app: app.cloned(),
+        path: path.cloned(),
     };
     super::client::for_cluster(cx.inventory(), fix)
 }
 
-/// Collapses a title to one line of limited length and prefixes it with the namespace.
-fn with_namespace(title: String, object: &ObjectRef) -> String {
+/// Collapses a title to one line of limited length.
+fn one_line(title: &str) -> String {
     // A secret that is cut in two cannot be recognized.
-    let title = Masked::message(&title);
+    let title = Masked::message(title);
     let mut title = title.split_whitespace().collect::<Vec<_>>().join(" ");
     // It starts with what fails and ends with the cause, so cut the middle.
     let from = title
@@ -252,27 +251,30 @@ fn with_namespace(title: String, object: &ObjectRef) -> String {
     if let Some((from, to)) = from.zip(to).filter(|(from, to)| from < to) {
         title.replace_range(from..to, "…");
     }
+    title
+}
+
+/// Starts a title with the namespace of its object, or with the name of an Application, whose namespace
+/// is only that of Argo CD. A title that has that name already does not get it again.
+fn with_scope(title: String, object: &ObjectRef, is_named: impl Fn(&str) -> bool) -> String {
+    let Key { namespace, name } = &object.key;
     if object.kind == "Application" {
-        return with_app_name(&title, object);
+        let rest = title.strip_prefix(object.short().as_str());
+        return match rest.filter(|rest| rest.starts_with([':', ' '])) {
+            Some(rest) => format!("{name}{rest}"),
+            None if is_named(name) => title,
+            None => format!("{name}: {title}"),
+        };
     }
-    let namespace = &object.key.namespace;
     let is_proxmox = object.is_guest() || matches!(&*object.kind, "storage" | "pve-node");
-    if namespace.is_empty() || is_proxmox || title.contains(&format!("{namespace}/")) {
+    if namespace.is_empty()
+        || is_proxmox
+        || title.contains(&format!("{namespace}/"))
+        || is_named(namespace)
+    {
         title
     } else {
         format!("{namespace}: {title}")
-    }
-}
-
-/// Starts a title with the name of its Application, whose namespace is only that of Argo CD.
-fn with_app_name(title: &str, app: &ObjectRef) -> String {
-    let name = &*app.key.name;
-    let rest = title
-        .strip_prefix(app.short().as_str())
-        .or_else(|| title.strip_prefix(name));
-    match rest.filter(|rest| rest.starts_with([':', ' '])) {
-        Some(rest) => format!("{name}{rest}"),
-        None => format!("{name}: {title}"),
     }
 }
 

@@ -11,33 +11,36 @@ use crate::insight::diagnosis::{
     },
 };
 
-/// The step before a risky one that would be the first for an unconfirmed cause.
-const CHECK_FIRST: &str =
-    "Check the evidence before you take the next step: the objects do not confirm this cause";
+/// Ends the warning of a first step, if its cause is not confirmed.
+const UNCONFIRMED: &str = ". Check the evidence first: the objects do not confirm this cause";
 
-/// Returns the steps of the preferred fix, filled in with `facts`.
+/// Returns the steps of the preferred fix, filled in with `facts`. The second list starts at the first
+/// later step that can lose data, so that other advice can go before it.
 pub(super) fn sentences(
     cx: &Context<'_>,
     finding: &Finding,
     steps: &[Statement],
     facts: &Facts,
-) -> Vec<String> {
+) -> (Vec<String>, Vec<String>) {
     let is_confirmed = finding.confirmed && finding.confidence >= confidence::CONFIRMED;
-    let mut out = Vec::new();
+    let (mut first, mut last) = (Vec::new(), Vec::new());
     for step in steps {
-        match render(cx, finding, step, facts, fill_step) {
-            Some((text, Some(risk))) => {
-                if out.is_empty() && !is_confirmed {
-                    out.push(CHECK_FIRST.into());
-                }
-                let text = text.trim_end_matches('.');
-                out.push(format!("{text}. Warning: this {risk}"));
+        let Some((mut text, risk)) = render(cx, finding, step, facts, fill_step) else {
+            continue;
+        };
+        if let Some(risk) = risk {
+            text = format!("{}. Warning: this {risk}", text.trim_end_matches('.'));
+            if first.is_empty() && !is_confirmed {
+                text.push_str(UNCONFIRMED);
             }
-            Some((text, None)) => out.push(text),
-            None => {}
+        }
+        if first.is_empty() || last.is_empty() && !step.loses_data() {
+            first.push(text);
+        } else {
+            last.push(text);
         }
     }
-    out
+    (first, last)
 }
 
 /// Whether a step of the finding's runbook applies.

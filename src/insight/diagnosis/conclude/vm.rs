@@ -3,19 +3,9 @@
 
 use crate::{
     domain::{Key, Kind, ObjectRef, bytes},
-    insight::diagnosis::{Cause, causes, engine::findings::Finding},
+    insight::diagnosis::{causes, engine::findings::Finding},
     inventory::Inventory,
 };
-
-/// The start of a pod's field in a step, and what precedes it in a VM.
-const FIELDS: [(&str, &str); 6] = [
-    ("spec.nodeSelector", "spec.template."),
-    ("spec.affinity", "spec.template."),
-    ("spec.tolerations", "spec.template."),
-    ("spec.topologySpreadConstraints", "spec.template."),
-    ("resources.requests", "spec.template.spec.domain."),
-    ("resources.limits", "spec.template.spec.domain."),
-];
 
 /// Chooses the runbook for a VM, and adds the facts that its steps need.
 pub(super) fn look_up(inventory: &Inventory, finding: &mut Finding) {
@@ -76,17 +66,4 @@ pub(super) fn small_claim(inventory: &Inventory, finding: &mut Finding) -> Optio
     let claim = disk.source.claim()?;
     finding.facts.insert("claim".into(), claim.to_string());
     Some(Kind::Claim.at(&Key::new(&key.namespace, claim)))
-}
-
-/// Makes the steps of a cause at a VM name its fields, in place of those of its pod.
-pub(super) fn name_fields(cause: &mut Cause) {
-    if cause.object.kind != Kind::Vm.as_str() {
-        return;
-    }
-    let fix = &mut cause.fix;
-    for step in fix.steps.iter_mut().chain([&mut fix.summary]) {
-        for (field, prefix) in FIELDS {
-            *step = step.replace(&format!(" {field}"), &format!(" {prefix}{field}"));
-        }
-    }
 }

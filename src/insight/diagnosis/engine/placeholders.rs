@@ -25,6 +25,15 @@ pub(crate) fn target(object: &ObjectRef) -> String {
     }
 }
 
+/// Returns the word for a kind in a sentence.
+pub(crate) fn kind_word(kind: &str) -> &str {
+    match kind {
+        "PersistentVolumeClaim" => "PVC",
+        "PersistentVolume" => "PV",
+        _ => kind,
+    }
+}
+
 /// Returns all placeholder values for an object.
 pub(crate) fn for_object(input: &DiagnosisInput<'_>, object: &ObjectRef) -> Facts {
     let inventory = input.inventory;

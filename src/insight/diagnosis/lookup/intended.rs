@@ -1,8 +1,10 @@
 //! Finds the object that a reference to a missing one may have meant.
 
+use std::cmp::Reverse;
+
 use crate::{
-    domain::{Meta, ObjectRef},
-    insight::diagnosis::lookup::similar,
+    domain::{Key, Meta, ObjectRef},
+    insight::diagnosis::{engine::placeholders::kind_word, lookup::similar},
     inventory::Inventory,
 };
 
@@ -26,7 +28,7 @@ pub(crate) fn instead_of(inventory: &Inventory, missing: &ObjectRef) -> Option<S
         _ => (format!("Cluster{kind}"), ""),
     };
     if let Some(near) = similar_name(inventory, missing) {
-        return Some(format!("{kind} {near}"));
+        return Some(format!("{} {near}", kind_word(kind)));
     }
     if exists(&related, scope) {
         return Some(format!("{related} {name}"));
@@ -44,20 +46,54 @@ pub(crate) fn instead_of(inventory: &Inventory, missing: &ObjectRef) -> Option<S
 
 /// Returns the name of a known object that a missing one is a near miss of.
 pub(crate) fn similar_name(inventory: &Inventory, missing: &ObjectRef) -> Option<String> {
-    let namespace = &missing.key.namespace;
     let wanted = &missing.key.name;
-    let is_near = |meta: &Meta| {
-        let name = meta.name();
-        name != wanted && (similar::is_typo(wanted, name) || similar::extends(wanted, name))
-    };
-    let table = match &*missing.kind {
-        "ConfigMap" => &inventory.config_maps,
-        "Secret" => &inventory.secrets,
+    let mut names = siblings(inventory, missing).into_iter();
+    names.find(|name| similar::is_typo(wanted, name) || similar::extends(wanted, name))
+}
+
+/// Returns the names of the known objects of a missing one's kind and namespace. Those that begin
+/// like it come first.
+pub(crate) fn siblings(inventory: &Inventory, missing: &ObjectRef) -> Vec<String> {
+    let Key { namespace, name } = &missing.key;
+    let all: Vec<&Meta> = match &*missing.kind {
+        "ConfigMap" => Vec::from_iter(
+            inventory
+                .config_maps
+                .in_namespace(namespace)
+                .map(|one| &one.meta),
+        ),
+        "Secret" => Vec::from_iter(
+            inventory
+                .secrets
+                .in_namespace(namespace)
+                .map(|one| &one.meta),
+        ),
+        "Service" => Vec::from_iter(
+            inventory
+                .services
+                .in_namespace(namespace)
+                .map(|one| &one.meta),
+        ),
+        "PersistentVolumeClaim" => Vec::from_iter(
+            inventory
+                .claims
+                .in_namespace(namespace)
+                .map(|one| &one.meta),
+        ),
         kind => {
-            let mut all = inventory.custom(kind)?.in_namespace(namespace);
-            return Some(all.find(|at| is_near(&at.meta))?.meta.name().to_string());
+            let table = inventory.custom(kind).into_iter();
+            let all = table.flat_map(|table| table.in_namespace(namespace));
+            all.map(|one| &one.meta).collect()
         }
     };
-    let mut all = table.in_namespace(namespace);
-    Some(all.find(|at| is_near(&at.meta))?.meta.name().to_string())
+    let others = all
+        .into_iter()
+        .map(Meta::name)
+        .filter(|other| *other != name);
+    let mut names: Vec<String> = others.map(ToString::to_string).collect();
+    names.sort_by_key(|other| {
+        let pairs = other.bytes().zip(name.bytes());
+        Reverse(pairs.take_while(|(a, b)| a == b).count())
+    });
+    names
 }

@@ -16,6 +16,7 @@ use crate::{
             engine::{
                 context::Context,
                 findings::{Finding, Mark, Remark},
+                placeholders::target,
                 signal::field,
             },
         },
@@ -158,6 +159,7 @@ fn rollout(cx: &Context<'_>, pod: &Pod, finding: &Finding) -> Option<Lead> {
     } else {
         "the previous"
     };
+    let workload = cx.inventory().workload_of(&pod.reference());
     let only = match rollout.differences.len() {
         1 => "only ",
         _ => "",
@@ -166,7 +168,9 @@ fn rollout(cx: &Context<'_>, pod: &Pod, finding: &Finding) -> Option<Lead> {
         runbook: causes::CHANGED_BY_ROLLOUT,
         comparison: format!("revision {number} differs from {state} revision {baseline}"),
         step: format!(
-            "Correct or revert the {only}change since revision {baseline}: {}",
+            "Correct or revert the {only}change to spec.template of {} {} since revision {baseline}: {}",
+            workload.kind,
+            workload.key.name,
             summary(&rollout.differences)
         ),
         object: rollout.object,
@@ -204,7 +208,10 @@ fn admitted(inventory: &Inventory, pod: &Pod, finding: &Finding) -> Option<Lead>
     Some(Lead {
         runbook: causes::CHANGED_BY_ADMISSION,
         comparison: format!("{author} changed the pod"),
-        step,
+        step: format!(
+            "{step}. `oc get {} -o yaml` shows the result",
+            target(&pod.reference())
+        ),
         object: pod.reference(),
         differences,
     })
@@ -231,8 +238,9 @@ fn odd_node(own: &Node, peers: &[&Node], differences: Vec<Difference>) -> Lead {
         runbook: causes::NODE_DIFFERS,
         comparison: format!("node {name} differs from {names}"),
         step: format!(
-            "Find out whether the failure began when {name} came to differ from {names}: {}",
-            summary(&differences)
+            "Check whether the failure began when {name} came to differ from {names}: {}. `oc describe {}` shows its details",
+            summary(&differences),
+            target(&own.reference())
         ),
         object: own.reference(),
         differences,

@@ -4,8 +4,9 @@ use super::template::{Facts, substitute};
 use crate::text::{shell_word, shell_words};
 
 /// The facts that hold several words of a command, already quoted.
-const SEVERAL_WORDS: [&str; 7] = [
+const SEVERAL_WORDS: [&str; 8] = [
     "again",
+    "changed_target",
     "controller",
     "each",
     "maker",

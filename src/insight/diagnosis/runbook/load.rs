@@ -13,7 +13,7 @@ use crate::insight::diagnosis::{
         confirm::{self, Confirmation},
         edit::DeclaredEdit,
         premise::{Condition, Premise},
-        statement::Statement,
+        statement::{LOSES, Statement},
         step_entry::{ConditionTable, StepEntry},
         template::is_placeholder,
     },
@@ -365,7 +365,7 @@ impl Reader<'_> {
     fn steps(&self, entries: Vec<StepEntry>) -> Result<Vec<Statement>, RunbookError> {
         let mut steps = Vec::with_capacity(entries.len());
         for StepEntry(step) in entries {
-            let loses = step.loses.map(|data| format!("can lose {data}"));
+            let loses = step.loses.map(|data| format!("{LOSES} {data}"));
             let exposes = step.exposes.map(|access| format!("exposes {access}"));
             steps.push(Statement {
                 premise: self.premise(&step.when, &step.unless)?,

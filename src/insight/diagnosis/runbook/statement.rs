@@ -6,6 +6,8 @@ use super::premise::Premise;
 
 /// Starts the line of a condition or a risk.
 const BULLET: &str = "\n     · ";
+/// Starts the risk of a step that can lose data.
+pub(super) const LOSES: &str = "can lose";
 
 /// A text with placeholders, the conditions under which it applies, and its risks.
 #[derive(Clone, Debug, Default)]
@@ -14,6 +16,13 @@ pub struct Statement {
     pub(crate) premise: Premise,
     /// Each completes the sentence "This …".
     pub risks: Vec<String>,
+}
+
+impl Statement {
+    /// Whether one of its risks is a loss of data.
+    pub fn loses_data(&self) -> bool {
+        self.risks.iter().any(|risk| risk.starts_with(LOSES))
+    }
 }
 
 /// Writes the text, and below it each condition and risk on an indented line.

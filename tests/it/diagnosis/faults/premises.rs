@@ -64,13 +64,14 @@ fn an_unknown_fact_keeps_a_cause_but_not_a_step_that_requires_it() {
 }
 
 #[test]
-fn a_risky_step_warns_and_is_first_only_for_a_confirmed_cause() {
+fn a_risky_step_warns_and_says_if_its_cause_is_not_confirmed() {
     let fields = "fix = [{ text = 'Wipe it', loses = 'the index' }]\nglass = [{ text = 'open {ns}', exposes = 'all' }]";
     let expected = [
         "Wipe it. Warning: this can lose the index",
         "Break-glass: open shop   # warning: exposes all",
     ];
-    assert_eq!(steps(fields)[1..], expected);
+    let doubt = "Check the evidence first: the objects do not confirm this cause";
+    assert_eq!(steps(fields)[0], format!("{}. {doubt}", expected[0]));
     assert_eq!(
         steps(&format!("{fields}\nconfirm = {{ ended = 'Error' }}")),
         expected

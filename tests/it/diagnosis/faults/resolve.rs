@@ -467,7 +467,10 @@ fn an_unexplained_error_names_the_setting_that_it_quotes_on_either_side() {
         "web",
         &[("ZONE", "north")],
     );
-    assert_eq!(first_step(own), "The error refers to variable ZONE");
+    assert_eq!(
+        first_step(own),
+        "In Deployment web: The error refers to variable ZONE"
+    );
     let server = crash("FATAL the server has reached 'max-jobs'\n")
         .container("api", json!({"args": ["--max-jobs", "2"]}));
     assert!(first_step(server).ends_with("behind Service api"));

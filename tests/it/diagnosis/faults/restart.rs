@@ -185,7 +185,7 @@ fn a_pod_whose_permission_was_granted_has_yet_to_restart() {
     assert!(
         cause
             .title
-            .contains("RoleBinding web now lets web list pods"),
+            .contains("RoleBinding web now lets its ServiceAccount list pods"),
         "{cause:#?}"
     );
 }

@@ -68,6 +68,14 @@ fn explain_cause(page: &mut Page, cause: &Cause, diagnosis: Option<&Diagnosis>) 
         page.put("span", "dim", &item.reference);
         quote(page, item);
     }
+    let place = cause.fix.place_in_git();
+    if !place.is_empty() {
+        page.put(
+            "p",
+            "dim",
+            &format!("Fix at {}{place}", cause.object.short()),
+        );
+    }
     page.list("ol", &cause.fix.steps);
     page.open("details", "");
     page.put("summary", "", "How to verify the fix, and what was checked");

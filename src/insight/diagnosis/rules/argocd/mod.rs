@@ -4,6 +4,7 @@
 pub(crate) mod components;
 pub(crate) mod drift;
 pub(crate) mod exclusions;
+pub(crate) mod immutable;
 pub(crate) mod sync;
 pub(crate) mod write_conflict;
 

@@ -178,7 +178,7 @@ fn hook_is_stuck(
 }
 
 /// Resolves the namespace of a resource that the operation names without one.
-fn resolve(app: &App, kind: &str, name: &str) -> ObjectRef {
+pub(super) fn resolve(app: &App, kind: &str, name: &str) -> ObjectRef {
     let resource = app
         .resources
         .iter()

@@ -1,7 +1,7 @@
-//! Facts and evidence for a scheduler clause: free resources, pinned volumes, conflicting pods.
+//! Facts and evidence for a scheduler clause: free resources, labels, conflicting pods.
 
 use crate::{
-    domain::{Conditions, Kind, Node, Pod, Quantity},
+    domain::{Kind, Pod, Quantity},
     insight::diagnosis::{
         Evidence, causes,
         engine::{
@@ -11,7 +11,7 @@ use crate::{
         rules::{
             kubevirt::{constraints, memory},
             node,
-            scheduling::{filters, outlook},
+            scheduling::{filters, labels, outlook, pinned},
         },
     },
     text::shell_words,
@@ -51,6 +51,7 @@ pub(crate) fn clause_facts(
                 evidence.push(field(&object, "spec.nodeSelector", wanted.clone()));
             }
             facts.push(("selector", wanted));
+            facts.extend(labels::selector_facts(cx.inventory(), pod));
         }
         causes::UNTOLERATED_TAINT => {
             let taint = reason
@@ -78,11 +79,16 @@ pub(crate) fn clause_facts(
             if cause == causes::AFFINITY_CONFLICT && !reason.contains("anti-affinity") {
                 facts.push(("company", text.clone()));
             }
+            if cause == causes::TOPOLOGY_SPREAD_CONFLICT {
+                facts.extend(labels::spread_fact(cx.inventory(), pod));
+            }
             if !text.is_empty() {
                 evidence.push(field(&object, path, text));
             }
         }
-        causes::PV_NODE_AFFINITY_CONFLICT => facts.extend(pinned_volumes(cx, pod, evidence)),
+        causes::PV_NODE_AFFINITY_CONFLICT => {
+            facts.extend(pinned::facts(cx.inventory(), pod, evidence));
+        }
         causes::PVC_MISSING | causes::PV_LOST => {
             if let Some(name) = reason.split('"').nth(1) {
                 facts.push(("claim", name.to_owned()));
@@ -182,10 +188,7 @@ fn wanted_labels(pod: &Pod) -> String {
         .iter()
         .map(|(key, value)| format!("{key}={value}"))
         .collect();
-    for term in &pod.spec.affinity.node_required {
-        let required = term.labels.iter().chain(&term.fields);
-        terms.extend(required.map(ToString::to_string));
-    }
+    terms.extend(labels::of_terms(&pod.spec.affinity.node_required).map(ToString::to_string));
     terms.join(", ")
 }
 
@@ -217,60 +220,6 @@ fn placement_terms(pod: &Pod, cause: &str) -> (&'static str, String) {
         format!("{} {}", term.topology_key, labels.join(","))
     });
     ("spec.affinity", descriptions.collect::<Vec<_>>().join("; "))
-}
-
-/// Volumes of the pod that are pinned to nodes.
-fn pinned_volumes(
-    cx: &Context<'_>,
-    pod: &Pod,
-    evidence: &mut Vec<Evidence>,
-) -> Vec<(&'static str, String)> {
-    let mut facts = Vec::new();
-    for name in pod.spec.claims() {
-        let Some(claim) = cx.inventory().claims.find(&pod.meta.key.namespace, name) else {
-            continue;
-        };
-        let Some(volume) = cx.inventory().volumes.find("", &claim.volume) else {
-            continue;
-        };
-        for want in volume
-            .node_affinity
-            .iter()
-            .flat_map(|term| term.labels.iter().chain(&term.fields))
-        {
-            let values: Vec<&str> = want.values.iter().map(|value| &**value).collect();
-            let object = volume.reference();
-            let text = format!("{} {} [{}]", want.key, want.operator, values.join(", "));
-            evidence.push(field(&object, "spec.nodeAffinity.required", text));
-            facts.push(("volume", volume.meta.key.name.to_string()));
-            facts.push(("pinned", values.join(", ")));
-        }
-    }
-    if let Some(node) = unavailable_volume_node(cx, pod) {
-        let name = node.meta.name().to_string();
-        facts.extend(node.unschedulable.then(|| ("cordoned", name.clone())));
-        facts.push(("closed", name));
-    }
-    facts
-}
-
-/// The only node that one of the pod's volumes allows, if it is cordoned or not ready.
-pub(crate) fn unavailable_volume_node<'a>(cx: &Context<'a>, pod: &Pod) -> Option<&'a Node> {
-    let inventory = cx.inventory();
-    let claims = pod.claims().filter_map(|key| inventory.claims.get(&key));
-    let mut volumes = claims.filter_map(|claim| inventory.volumes.find("", &claim.volume));
-    volumes.find_map(|volume| {
-        let terms = &volume.node_affinity;
-        let mut allowed = inventory
-            .nodes
-            .iter()
-            .filter(|node| terms.iter().any(|term| term.accepts(node)));
-        let node = allowed.next()?;
-        if allowed.next().is_some() {
-            return None;
-        }
-        (node.unschedulable || !node.conditions.as_slice().holds("Ready")).then_some(&**node)
-    })
 }
 
 /// The other pod that is using a ReadWriteOncePod PVC.

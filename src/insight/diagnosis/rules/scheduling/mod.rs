@@ -3,11 +3,13 @@
 mod blockers;
 pub(crate) mod filters;
 pub(crate) mod fit;
+mod labels;
 pub(crate) mod message;
 mod outlook;
+mod pinned;
 
 use self::{
-    fit::{clause_facts, unavailable_volume_node},
+    fit::clause_facts,
     message::{Clause, clauses, meaning},
 };
 use super::{
@@ -366,9 +368,9 @@ fn object_of(cx: &Context<'_>, pod: &Pod, cause: &str) -> ObjectRef {
         return node.reference();
     }
     if cause == causes::PV_NODE_AFFINITY_CONFLICT
-        && let Some(node) = unavailable_volume_node(cx, pod)
+        && let Some(object) = pinned::object(cx.inventory(), pod)
     {
-        return node.reference();
+        return object;
     }
     if cause == causes::BACKEND_OUT_OF_SPACE {
         let claims = pod

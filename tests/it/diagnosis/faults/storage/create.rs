@@ -133,7 +133,10 @@ fn a_volume_that_is_named_after_its_pvc_is_no_leftover() {
         .log_file(DRIVER_LOG, &format!("{lost}\n"))
         .assert_one_incident("volume-left-unfinished", AT_CONTROLLER);
         assert!(
-            cause.fix.summary.starts_with("Restart the controller nas"),
+            cause
+                .fix
+                .summary
+                .ends_with("`oc rollout restart sts nas -n shop`"),
             "{cause:#?}"
         );
         assert!(

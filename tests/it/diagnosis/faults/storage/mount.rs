@@ -136,7 +136,7 @@ fn multi_attach_is_answered_by_what_holds_the_volume() {
         );
     let shared = using(cluster.clone(), "api-1-a")
         .assert_one_incident("volume-in-use-multi-attach", "Deployment/web");
-    assert!(advises(&shared, "pod affinity"));
+    assert!(advises(&shared, "podAffinity"));
     let unreleased = cluster
         .log_file(
             PLUGIN_LOG,

@@ -79,22 +79,22 @@ fn a_label_for_hardware_leads_to_the_field_of_the_vm() {
         (
             "machine-type.node.kubevirt.io/pc-q35-rhel8.0.0",
             "vm-hardware-unsupported",
-            "domain.machine.type of mail to a value that the nodes have: q35",
+            "domain.machine.type of VirtualMachine mail to a value that the nodes have: q35",
         ),
         (
             "cpu-model.node.kubevirt.io/Skylake",
             "node-cpu-model-incompatible",
-            "domain.cpu.model of mail to a model that the nodes have: EPYC",
+            "domain.cpu.model of VirtualMachine mail to a model that the nodes have: EPYC",
         ),
         (
             "cpumanager",
             "vm-hardware-unsupported",
-            "domain.cpu.dedicatedCpuPlacement of mail",
+            "domain.cpu.dedicatedCpuPlacement of VirtualMachine mail",
         ),
         (
             "hyperv.node.kubevirt.io/synic",
             "vm-hardware-unsupported",
-            "domain.features.hyperv of mail",
+            "domain.features.hyperv of VirtualMachine mail",
         ),
         (
             "rack",
@@ -108,6 +108,7 @@ fn a_label_for_hardware_leads_to_the_field_of_the_vm() {
     }
     let own = json!({"spec": {"nodeSelector": {"rack": "true"}}});
     let found = selecting("rack")
+        .patch("VirtualMachine", "mail", json!({"spec": {"template": own}}))
         .patch(VMI, "mail", own)
         .assert_one_incident("node-selector-mismatch", ROOT);
     assert!(
@@ -118,7 +119,7 @@ fn a_label_for_hardware_leads_to_the_field_of_the_vm() {
         found
             .fix
             .summary
-            .contains("spec.template.spec.nodeSelector of mail"),
+            .contains("spec.template.spec.nodeSelector of VirtualMachine mail"),
         "{found:?}"
     );
 }
@@ -204,7 +205,7 @@ fn the_requests_and_the_limit_of_a_launcher_lead_to_the_vm() {
         found
             .fix
             .summary
-            .contains("domain.resources.limits.memory of mail"),
+            .contains("domain.resources.limits.memory of VirtualMachine mail"),
         "{found:?}"
     );
 }

@@ -99,7 +99,14 @@ fn an_agent_that_went_silent_is_a_hang_but_a_busy_one_is_not() {
     let every_five_seconds = |from: i64, to: i64| (to / 5..=from / 5).rev().map(|nth| nth * 5);
     let hung = missing_questions(with_serial(BOOT), every_five_seconds(600, 5));
     let cause = hung.assert_one_incident("guest-hung", ROOT);
-    assert!(!cause.fix.steps.concat().contains("Install"), "{cause:?}");
+    assert!(
+        !cause
+            .fix
+            .steps
+            .concat()
+            .contains("install qemu-guest-agent"),
+        "{cause:?}"
+    );
 
     missing_questions(with_serial(BOOT), every_five_seconds(900, 300)).assert_no_incidents();
     missing_questions(with_serial(BOOT), every_five_seconds(20, 5)).assert_no_incidents();
@@ -145,14 +152,24 @@ fn without_an_agent_the_serial_log_tells_whether_the_guest_has_booted() {
         without_agent(with_serial(log)).assert_one_incident("guest-boot-failed", ROOT);
         let repaired = without_agent(with_serial(&format!("{log}{BOOT}")));
         let cause = repaired.assert_one_incident("guest-agent-missing", OWN_VMI);
-        assert!(cause.fix.summary.contains("Install"), "{cause:?}");
+        assert!(
+            cause.fix.summary.contains("install qemu-guest-agent"),
+            "{cause:?}"
+        );
     }
 
     let installed = json!({"status": {"guestOSInfo": {"prettyName": "Debian"}}});
     let stopped = without_agent(with_serial("")).patch(VMI, "mail", installed);
     let cause = stopped.assert_one_incident("guest-agent-missing", OWN_VMI);
     assert!(cause.title.contains("has answered before"), "{cause:?}");
-    assert!(!cause.fix.steps.concat().contains("Install"), "{cause:?}");
+    assert!(
+        !cause
+            .fix
+            .steps
+            .concat()
+            .contains("install qemu-guest-agent"),
+        "{cause:?}"
+    );
 }
 
 /// Adds `count` former VMIs that ran for 40 seconds each, the last until `age` seconds ago. Each has
@@ -202,7 +219,13 @@ fn a_guest_that_keeps_ending_by_itself_is_a_loop() {
     let about = json!({"kind": "Pod", "namespace": "shop", "name": "former"});
     let message = "Container compute failed liveness probe";
     let killing = json!({"involvedObject": about, "type": "Normal", "reason": "Killing", "message": message, "lastTimestamp": ago(25)});
+    let probe = json!({"livenessProbe": {"tcpSocket": {"port": 22}}});
     rounds(3, 20, &[created, asked, shut_down])
+        .patch(
+            "VirtualMachine",
+            "mail",
+            json!({"spec": {"template": {"spec": probe}}}),
+        )
         .add("v1", "Event", "former.killing", killing)
         .assert_one_incident("guest-fails-probe", ROOT);
 }

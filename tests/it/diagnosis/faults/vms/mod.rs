@@ -32,7 +32,7 @@ fn holds(kind: &str) -> Value {
 
 /// The VM `mail`, which runs on `n1` in the pod `launcher`.
 pub fn running() -> Cluster {
-    let spec = json!({"domain": {"memory": {"guest": "40Gi"}}});
+    let spec = json!({"domain": {"devices": {}, "memory": {"guest": "40Gi"}}});
     let conditions = ["Ready", "LiveMigratable", "AgentConnected"].map(holds);
     let vm = json!({
         "spec": {"runStrategy": "Always", "template": {"spec": spec}},
@@ -217,6 +217,7 @@ fn a_vm_that_cannot_start_is_one_incident_with_its_own_condition() {
         "ErrorPvcNotFound",
         "PVC shop/spool does not exist, waiting for it",
     )
+    .patch(VM, "mail", json!({"spec": {"template": {"spec": volumes}}}))
     .patch(VMI, "mail", json!({"spec": volumes}))
     .add("v1", "PersistentVolumeClaim", "other", other)
     .assert_one_incident("pvc-missing", ROOT);
@@ -247,7 +248,7 @@ fn too_large(conditions: &[Value]) -> Cluster {
 #[test]
 fn memory_advice_leaves_room_for_the_launcher_and_ends_with_a_restart() {
     let cause = too_large(&[]).assert_one_incident("insufficient-memory", ROOT);
-    let advice = "spec.template.spec.domain.memory.guest of mail to 32256Mi";
+    let advice = "spec.template.spec.domain.memory.guest of VirtualMachine mail to 32256Mi";
     assert!(cause.fix.summary.contains(advice), "{cause:?}");
 
     let lowered = |memory: &str| {
