@@ -4,6 +4,7 @@ pub mod fuse;
 pub mod noise;
 pub mod steps;
 pub mod storage;
+pub mod wording;
 
 use std::path::Path;
 
@@ -289,11 +290,24 @@ impl Cluster {
     }
 
     pub fn scan(&self) -> Scan {
-        self.with_case(survey)
+        let scan = self.with_case(survey);
+        for incident in &scan.incidents {
+            self.assert_wording(&scan.diagnoses[&incident.subject]);
+        }
+        scan
     }
 
     pub fn diagnose(&self, kind: &str, name: &str) -> Diagnosis {
-        self.with_case(|case| diagnose(case, &ObjectRef::new(kind, "shop", name)).unwrap())
+        let subject = ObjectRef::new(kind, "shop", name);
+        let diagnosis = self.with_case(|case| diagnose(case, &subject).unwrap());
+        self.assert_wording(&diagnosis);
+        diagnosis
+    }
+
+    fn assert_wording(&self, diagnosis: &Diagnosis) {
+        if let Some(cause) = diagnosis.first().filter(|_| diagnosis.fault) {
+            assert_eq!(wording::faults(cause, &self.objects), [""; 0]);
+        }
     }
 
     fn with_noise(&self) -> Self {

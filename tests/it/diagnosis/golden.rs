@@ -3,7 +3,7 @@
 //! nothing is broken.
 
 use crate::common::{
-    cluster::{noise::Noise, steps},
+    cluster::{noise::Noise, steps, wording},
     runbooks,
 };
 use redbutton::internal::{
@@ -156,15 +156,8 @@ fn the_expected_cause_ranks_first_and_healthy_objects_are_not_faults() {
             if let Some(line) = unfilled_placeholder(cause) {
                 failures.push(format!("{name}: unfilled placeholder in: {line}"));
             }
-            let words: Vec<&str> = cause.title.split(' ').collect();
-            let is_doubled = |three: &[&str]| {
-                three[0] == three[2]
-                    && three[1] == "of"
-                    && three[0].starts_with(char::is_alphabetic)
-            };
-            if words.windows(3).any(is_doubled) {
-                failures.push(format!("{name}: doubled name in: {}", cause.title));
-            }
+            let faults = wording::faults(cause, case["objects"].as_array().unwrap());
+            failures.extend(faults.iter().map(|fault| format!("{name}: {fault}")));
         }
         if !is_correct || !fault_matches || !quoted {
             let ids: Vec<String> = found

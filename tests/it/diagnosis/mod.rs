@@ -7,3 +7,4 @@ mod incidents;
 mod real_controllers;
 mod safe_runbooks;
 mod signals;
+mod steps;

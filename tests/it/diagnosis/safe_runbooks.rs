@@ -98,3 +98,24 @@ fn no_step_sends_the_reader_to_a_log_or_back_to_the_evidence() {
         Regex::new(r"(?i)\bread (the|its) ([\w-]+ )?logs?\b|^Start from the quoted \w+$").unwrap();
     assert_no_step(|step| idle.is_match(step));
 }
+
+#[test]
+fn no_step_is_a_stock_phrase() {
+    let stock = Regex::new(r"(?i)\bfind out why\b|^Commit and push").unwrap();
+    assert_no_step(|step| stock.is_match(step));
+}
+
+/// Only a step that completes it, and so starts with "Then", may follow one that can lose data.
+#[test]
+fn a_step_that_loses_data_comes_after_those_that_do_not() {
+    for runbook in runbooks().iter() {
+        let rest = runbook.fix.iter().skip_while(|step| !step.loses_data());
+        for step in rest.filter(|step| !step.loses_data()) {
+            assert!(
+                step.to_string().starts_with("Then "),
+                "{}: {step}",
+                runbook.id
+            );
+        }
+    }
+}
