@@ -75,7 +75,7 @@ fn say_once(words: &mut Vec<String>, name: &str) {
         if let Some(article) = phrase.find(|word| words[*word] == "the" && words[at - 1] == "of") {
             words[article] = "its".into();
         }
-        let punctuation = words[at][name.len()..].to_owned();
+        let punctuation = words[at].get(name.len()..).unwrap_or_default().to_owned();
         words.drain(at - 1..=at);
         words[at - 2].push_str(&punctuation);
     }
