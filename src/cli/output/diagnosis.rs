@@ -75,7 +75,7 @@ pub(crate) fn text(
             0 => 6,
             _ => 2,
         };
-        out.extend(cause.evidence_in_blocks().take(quotes).map(quote));
+        out.extend(cause.shown_evidence().take(quotes).map(quote));
         if index == 0 {
             out.push_str(&format!("   why: {}\n", clean(&cause.why)));
             for step in &cause.fix.steps {

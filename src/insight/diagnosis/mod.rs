@@ -51,6 +51,7 @@ pub(crate) use engine::{
     correction::{Correction, Place},
     inputs::{Inputs, Recording, Stamp, is_large, recompute_delay},
     memo::Memo,
+    placeholders::kind_word,
 };
 pub use input::DiagnosisInput;
 pub(crate) use logs::{

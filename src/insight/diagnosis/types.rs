@@ -112,6 +112,29 @@ impl Evidence {
         Some(before.chain(own).chain(after))
     }
 
+    /// Whether its context has the line that another quote starts with.
+    fn has_beside(&self, other: &Self) -> bool {
+        let mut lines = self.block().into_iter().flatten();
+        let first = other.quote.lines().next();
+        self.object == other.object
+            && other.log.is_some()
+            && other.context.is_none()
+            && lines.any(|(line, is_own)| !is_own && first == Some(line))
+    }
+
+    /// Whether it has the long message of another quote. A controller repeats one error in its status,
+    /// its conditions and its events, each time with other words around it.
+    fn has_message_of(&self, other: &Self) -> bool {
+        const LONG: usize = 400;
+        const WORDS_AROUND: usize = 160;
+        let length = other.quote.len();
+        self.object == other.object
+            && other.log.is_none()
+            && length > LONG
+            && (other.quote.get(WORDS_AROUND..length - WORDS_AROUND / 4))
+                .is_some_and(|middle| self.quote.contains(middle))
+    }
+
     /// Returns the prefix to display, so that counter-evidence is never mistaken for supporting
     /// evidence.
     pub const fn side(&self) -> &'static str {
@@ -215,18 +238,16 @@ impl Check {
 }
 
 impl Cause {
-    /// Returns the evidence without the log lines that the context of another quote shows.
-    pub(crate) fn evidence_in_blocks(&self) -> impl Iterator<Item = &Evidence> {
-        let block = self.evidence.iter().find(|item| item.context.is_some());
-        self.evidence.iter().filter(move |item| {
-            let is_beside = |block: &Evidence| {
-                let mut lines = block.block().into_iter().flatten();
-                block.object == item.object
-                    && lines
-                        .any(|(line, is_own)| !is_own && item.quote.lines().next() == Some(line))
-            };
-            item.log.is_none() || item.context.is_some() || !block.is_some_and(is_beside)
-        })
+    /// Returns the evidence without what another piece of it shows already.
+    pub(crate) fn shown_evidence(&self) -> impl Iterator<Item = &Evidence> {
+        let all = &self.evidence;
+        let is_new = |(at, item): &(usize, &Evidence)| {
+            !all.iter().any(|other| other.has_beside(item))
+                && !all[..*at]
+                    .iter()
+                    .any(|earlier| earlier.has_message_of(item))
+        };
+        all.iter().enumerate().filter(is_new).map(|(_, item)| item)
     }
 
     /// Returns the text used to search past records for this cause: its id, title, object and first

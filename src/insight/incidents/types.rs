@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde::Serialize;
 
 use crate::domain::{Key, ObjectRef, Text, Time};
-use crate::insight::diagnosis::{causes, confidence, has_word};
+use crate::insight::diagnosis::{causes, confidence, has_word, kind_word};
 
 /// Severity of an incident.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
@@ -66,10 +66,8 @@ impl Incident {
     /// Whether its title names an object with its kind, as in `on PVC data`.
     pub(super) fn names(&self, object: &ObjectRef) -> bool {
         let kind = match &*object.kind {
-            "PersistentVolumeClaim" => "PVC",
-            "PersistentVolume" => "PV",
             "Node" => "node",
-            kind => kind,
+            kind => kind_word(kind),
         };
         let Key { namespace, name } = &object.key;
         (namespace.is_empty() || *namespace == self.root.key.namespace)

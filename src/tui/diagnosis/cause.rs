@@ -133,7 +133,7 @@ impl CausePane<'_> {
 
     /// Renders the evidence, with the lines of a log as one block.
     fn blocks(&self, max_lines: usize) -> Vec<Vec<Line<'static>>> {
-        let shown = Vec::from_iter(self.cause.evidence_in_blocks());
+        let shown = Vec::from_iter(self.cause.shown_evidence());
         let evidence = deciding(self.cause).into_iter();
         let evidence = evidence.filter(|item| shown.contains(item));
         let room = self.width.saturating_sub(3);

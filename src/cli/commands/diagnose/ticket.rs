@@ -48,7 +48,7 @@ pub(super) fn diagnosis(diagnosis: &Diagnosis, inventory: &Inventory) -> String 
             code(&cause.object.short()),
             text(&cause.fix.place_in_git())
         );
-        for evidence in cause.evidence_in_blocks().take(MAX_EVIDENCE) {
+        for evidence in cause.shown_evidence().take(MAX_EVIDENCE) {
             let source = format!("{}{}", evidence.side(), evidence.reference);
             let quote = match evidence.block() {
                 Some(lines) => format!("\n\n{}", block("", lines.map(|(line, _)| line))),

@@ -1,26 +1,29 @@
 //! Makes a step of the remedy that a program states for its error, and doubts a runbook that ignores it.
 
-use super::ASK;
-use crate::insight::{
-    diagnosis::{
-        Cause, Facts, Runbook, causes, confidence,
-        engine::{context::Context, findings::Finding},
-        logs::fatal::remedy::risk,
-        runbook::template::fill,
+use super::{ASK, owner::label};
+use crate::{
+    domain::ObjectRef,
+    insight::{
+        diagnosis::{
+            Cause, Facts, Runbook, causes, confidence,
+            engine::{context::Context, findings::Finding},
+            logs::fatal::remedy::risk,
+            runbook::{statement::LOSES, template::fill},
+        },
+        incidents::says_why,
     },
-    incidents::says_why,
 };
 
 /// Causes that agree with a remedy that names any setting.
 const ANY_SETTING: [&str; 2] = [causes::APP_CONFIG_ERROR, causes::MISSING_ENV];
 
-/// Returns the container that has logged the error of a finding, and the remedy that it states.
-fn stated<'f>(cx: &Context<'_>, finding: &'f Finding) -> Option<(&'f str, String)> {
+/// Returns the pod that has logged the error of a finding, and the remedy that it states.
+fn stated<'f>(cx: &Context<'_>, finding: &'f Finding) -> Option<(&'f ObjectRef, String)> {
     finding.evidence.iter().find_map(|item| {
         let log = item.log.as_ref()?;
         let block = &cx.digest(log)?.block;
         let remedy = block.has_error(&item.quote).then(|| block.remedy())??;
-        Some((&*log.container, remedy))
+        Some((&item.object, remedy))
     })
 }
 
@@ -65,7 +68,7 @@ fn terms(sentence: &str) -> Vec<String> {
 
 /// Adds the remedy to the steps, unless those of a confirmed cause have it. It leads unless the cause is likely, or the remedy is risky.
 pub(super) fn add_step(cx: &Context<'_>, finding: &Finding, cause: &mut Cause) {
-    let Some((container, remedy)) = stated(cx, finding) else {
+    let Some((pod, remedy)) = stated(cx, finding) else {
         return;
     };
     let steps = &mut cause.fix.steps;
@@ -74,7 +77,9 @@ pub(super) fn add_step(cx: &Context<'_>, finding: &Finding, cause: &mut Cause) {
         return;
     }
     let is_own = |step: &&String| !step.starts_with(ASK) && !step.starts_with("Break-glass: ");
-    let step = format!("Follow the advice in the log of {container}: \"{remedy}\"");
+    let ObjectRef { kind, key } = cx.inventory().workload_of(pod);
+    let workload = label(&kind, &key.name);
+    let step = format!("Follow the advice in the log of {workload}: \"{remedy}\"");
     if let Some(risk) = risk(&remedy) {
         let is_asking = !says_why(&cause.id, cause.confidence);
         let last = steps.iter().take_while(is_own).count() + usize::from(is_asking);
@@ -85,8 +90,9 @@ pub(super) fn add_step(cx: &Context<'_>, finding: &Finding, cause: &mut Cause) {
     } else {
         let is_likely =
             says_why(&cause.id, cause.confidence) && cause.confidence >= confidence::LIKELY;
-        let own = steps.iter().take_while(is_own).count();
-        steps.insert(own.min(usize::from(is_likely)), step);
+        let own = steps.iter().take_while(is_own);
+        let safe = own.take_while(|step| !step.contains(LOSES)).count();
+        steps.insert(safe.min(usize::from(is_likely)), step);
     }
     cause.fix.summary.clone_from(&steps[0]);
 }

@@ -7,7 +7,7 @@ use super::premise::Premise;
 /// Starts the line of a condition or a risk.
 const BULLET: &str = "\n     · ";
 /// Starts the risk of a step that can lose data.
-pub(super) const LOSES: &str = "can lose";
+pub(crate) const LOSES: &str = "can lose";
 
 /// A text with placeholders, the conditions under which it applies, and its risks.
 #[derive(Clone, Debug, Default)]

@@ -119,20 +119,20 @@ fn a_remedy_is_the_first_step_of_an_unknown_cause() {
             "Please raise SHELF_SIZE to 9",
         ),
         (
-            "FATAL the shelf is full, set shelf.size to 9\n",
-            "the shelf is full, set shelf.size to 9",
+            "FATAL the shelf is full, set SHELF_SIZE to 9\n",
+            "the shelf is full, set SHELF_SIZE to 9",
         ),
         (
-            "FATAL the shelf is full\nRun this command:\n  shelf grow\n",
-            "Run this command: shelf grow",
+            "FATAL the shelf is full\nRun this command:\n  `shelf grow`\n",
+            "Run this command: `shelf grow`",
         ),
         (
-            "error: the shelf is full\n  hint: a second shelf helps\n",
-            "a second shelf helps",
+            "error: the shelf is full\n  hint: a larger SHELF_SIZE helps\n",
+            "a larger SHELF_SIZE helps",
         ),
         (
-            "2026-03-01 11:59:00 UTC [1] FATAL:  the shelf is full\n2026-03-01 11:59:00 UTC [1] HINT:  A second shelf helps.\n",
-            "A second shelf helps",
+            "2026-03-01 11:59:00 UTC [1] FATAL:  the shelf is full\n2026-03-01 11:59:00 UTC [1] HINT:  A larger SHELF_SIZE helps.\n",
+            "A larger SHELF_SIZE helps",
         ),
     ] {
         let cause = first(&crash(log));
@@ -182,10 +182,10 @@ fn a_runbook_that_ignores_the_remedy_is_only_possible() {
     let error = "FATAL x509: certificate signed by unknown authority";
     assert_eq!(first(&crash(&format!("{error}\n"))).certainty(), "likely");
     let cause = first(&crash(&format!(
-        "{error}\nPlease set shelf_mode to offline\n"
+        "{error}\nPlease set SHELF_MODE to offline\n"
     )));
     assert_eq!(cause.certainty(), "possible");
-    assert!(cause.fix.summary.contains("shelf_mode"), "{cause:#?}");
+    assert!(cause.fix.summary.contains("SHELF_MODE"), "{cause:#?}");
 }
 
 #[test]

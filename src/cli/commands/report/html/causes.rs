@@ -63,7 +63,7 @@ fn incident(page: &mut Page, incident: &Incident, overview: &Overview<'_>) {
 
 fn explain_cause(page: &mut Page, cause: &Cause, diagnosis: Option<&Diagnosis>) {
     page.put("p", "", &cause.why);
-    let evidence = cause.evidence_in_blocks().filter(|item| item.supports);
+    let evidence = cause.shown_evidence().filter(|item| item.supports);
     for item in evidence.take(QUOTES) {
         page.put("span", "dim", &item.reference);
         quote(page, item);
