@@ -278,6 +278,35 @@ fn a_secret_is_in_a_later_wave_only_if_the_sync_waits_without_applying_it() {
 }
 
 #[test]
+fn a_hook_cannot_use_a_service_account_of_a_later_phase() {
+    let app = json!({
+        "spec": {"destination": {"server": "https://kubernetes.default.svc", "namespace": "shop"}},
+        "status": {
+            "resources": [
+                {"group": "batch", "kind": "Job", "namespace": "shop", "name": "seed", "hook": true},
+                {"kind": "ServiceAccount", "namespace": "shop", "name": "seeder", "status": "OutOfSync"},
+            ],
+            "operationState": {"phase": "Running", "startedAt": ago(900), "message": "waiting for completion of hook batch/Job/seed"},
+        },
+    });
+    let refusal = "Error creating: pods \"seed-\" is forbidden: error looking up service account shop/seeder: serviceaccount \"seeder\" not found";
+    let cause = Cluster::healthy()
+        .add("argoproj.io/v1alpha1", "Application", "shop", app)
+        .add(
+            "batch/v1",
+            "Job",
+            "seed",
+            json!({"spec": {"template": {"spec": {"serviceAccountName": "seeder"}}}}),
+        )
+        .warning("Job", "seed", "FailedCreate", refusal)
+        .assert_one_incident("needed-in-later-wave", "Application/shop");
+    assert!(
+        cause.fix.summary.contains("argocd.argoproj.io/hook"),
+        "{cause:#?}"
+    );
+}
+
+#[test]
 fn recreating_a_stateful_set_keeps_its_pvcs_only_under_retain() {
     for (policy, phrase) in [
         ("Retain", "keeps its PVCs"),

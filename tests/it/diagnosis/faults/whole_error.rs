@@ -119,8 +119,8 @@ fn a_remedy_is_the_first_step_of_an_unknown_cause() {
             "Please raise SHELF_SIZE to 9",
         ),
         (
-            "FATAL the shelf is full, set SHELF_SIZE to 9\n",
-            "the shelf is full, set SHELF_SIZE to 9",
+            "FATAL the shelf is full, raise SHELF_SIZE to 9\n",
+            "the shelf is full, raise SHELF_SIZE to 9",
         ),
         (
             "FATAL the shelf is full\nRun this command:\n  `shelf grow`\n",
@@ -182,10 +182,10 @@ fn a_runbook_that_ignores_the_remedy_is_only_possible() {
     let error = "FATAL x509: certificate signed by unknown authority";
     assert_eq!(first(&crash(&format!("{error}\n"))).certainty(), "likely");
     let cause = first(&crash(&format!(
-        "{error}\nPlease set SHELF_MODE to offline\n"
+        "{error}\nPlease start it with --offline\n"
     )));
     assert_eq!(cause.certainty(), "possible");
-    assert!(cause.fix.summary.contains("SHELF_MODE"), "{cause:#?}");
+    assert!(cause.fix.summary.contains("--offline"), "{cause:#?}");
 }
 
 #[test]
@@ -204,4 +204,55 @@ fn a_diagnosis_has_the_incident_that_names_its_subject() {
     let diagnosis = &scan.diagnoses[&pvc];
     assert!(!diagnosis.fault);
     assert_eq!(diagnosis.causes[0].title, scan.incidents[0].title);
+}
+
+#[test]
+fn a_reference_to_a_later_variable_is_found_although_no_error_shows_it() {
+    let cause = |log: &str, variables: &[(&str, &str)]| first(&env(crash(log), "web", variables));
+    let url = ("SHELF_URL", "shelf://$(SHELF_USER)@north");
+    let user = ("SHELF_USER", "shop");
+    let named = cause("FATAL nobody works at SHELF_URL\n", &[url, user]);
+    assert_eq!(
+        (&*named.runbook, named.certainty()),
+        ("variable-not-expanded", "likely")
+    );
+    let other = "FATAL the shelf has collapsed\n";
+    assert_eq!(cause(other, &[url, user]).certainty(), "possible");
+    assert_eq!(cause(other, &[user, url]).id, UNKNOWN);
+}
+
+#[test]
+fn a_program_with_its_own_resolver_needs_the_full_name_of_a_service() {
+    let file = "resolver 10.96.0.10;\nset $backend http://api:80;\n";
+    let cluster = crash("[error] 6#6: api could not be resolved (3: Host not found)\n");
+    let cause = first(&configured(env(cluster, "web", &[]), "proxy.conf", file));
+    let step = &cause.fix.summary;
+    assert!(
+        step.contains("api.shop.svc.cluster.local in line 2"),
+        "{cause:#?}"
+    );
+}
+
+#[test]
+fn a_number_that_became_a_float_is_explained() {
+    let log = "ValueError: invalid literal for int(): '2.5e+06'\n";
+    let steps = first(&env(crash(log), "web", &[("SIZE", "2.5e+06")]))
+        .fix
+        .steps;
+    assert!(steps[1].contains("Quote it in the values"), "{steps:?}");
+}
+
+#[test]
+fn a_service_that_only_a_setting_names_may_select_other_pods() {
+    let other = json!({"image": "registry.example/cache:1", "ports": [{"containerPort": 6379}]});
+    let shared = json!({"metadata": {"labels": {"app": "api"}}});
+    let cause = first(
+        &crash("FATAL the API has failed: Connection refused\n")
+            .application("cache", json!([]))
+            .container("cache", other)
+            .without("Service", "cache")
+            .patch("Pod", "cache-1-a", shared.clone())
+            .patch("Deployment", "cache", json!({"spec": {"template": shared}})),
+    );
+    assert_eq!(cause.id, "service-selects-other-pods", "{cause:#?}");
 }

@@ -1,4 +1,4 @@
-//! Finds a sync that waits for a workload whose Secret or ConfigMap it would only apply afterwards.
+//! Finds a sync that waits for a workload or a hook whose Secret, ConfigMap or ServiceAccount it would only apply afterwards.
 
 use crate::{
     domain::{App, Container, Health, ObjectRef, Operation, Phase, Pod, SyncStatus},
@@ -11,14 +11,15 @@ use crate::{
     insight::graph::secrets::Operator,
 };
 
-/// Runbooks for what a pod shows when it lacks a Secret or ConfigMap.
-const OF_ABSENCE: [&str; 7] = [
+/// Runbooks for what a pod shows when it lacks an object.
+const OF_ABSENCE: [&str; 8] = [
     causes::APP_ERROR_UNKNOWN,
     causes::DB_AUTH_FAILED,
     causes::MISSING_CONFIGMAP,
     causes::MISSING_ENV,
     causes::MISSING_SECRET,
     causes::OPTIONAL_VOLUME_EMPTY,
+    causes::SERVICEACCOUNT_MISSING,
     causes::VARIABLE_OPTIONAL_SOURCE,
 ];
 
@@ -36,14 +37,44 @@ pub(super) fn examine(cx: &mut Context<'_>) {
             examine_pod(cx, pod, app, op);
         }
     }
+    service_account(cx);
+}
+
+/// Examines a missing ServiceAccount, for which no pod was created.
+fn service_account(cx: &mut Context<'_>) -> Option<()> {
+    let inventory = cx.inventory();
+    let found = cx
+        .findings
+        .iter()
+        .find(|found| found.runbook == causes::SERVICEACCOUNT_MISSING)?;
+    let user = found.evidence.first()?.object.clone();
+    let used = Use {
+        object: found.object.clone(),
+        key: None,
+        is_optional: false,
+        is_frozen: true,
+        path: "spec.template.spec.serviceAccountName".into(),
+    };
+    let app = inventory.app_above(&user.kind, inventory.object(&user)?.meta())?;
+    let op = app
+        .operation
+        .as_ref()
+        .filter(|op| awaits(op, &inventory.workload_of(&user)))?;
+    let provider = unapplied_provider(cx, app, op, &used.object)?;
+    report(cx, &user, app, op, &used, &provider);
+    Some(())
 }
 
 /// Whether a sync waits for a workload. Its message names only one of several.
 fn awaits(op: &Operation, workload: &ObjectRef) -> bool {
     let own = format!("/{}/{}", workload.kind, workload.key.name);
     op.phase == Phase::Running
-        && op.message.starts_with("waiting for healthy state of")
-        && (op.message.ends_with(&own) || op.message.ends_with("more resources"))
+        && (op.message.starts_with("waiting for healthy state of") || awaits_hook(op))
+        && (op.message.ends_with(&own) || op.message.contains(" more "))
+}
+
+fn awaits_hook(op: &Operation) -> bool {
+    op.message.starts_with("waiting for completion of hook")
 }
 
 fn examine_pod(cx: &mut Context<'_>, pod: &Pod, app: &App, op: &Operation) {
@@ -52,7 +83,7 @@ fn examine_pod(cx: &mut Context<'_>, pod: &Pod, app: &App, op: &Operation) {
             if (!used.is_optional || has_unexplained_exit(cx, pod, container))
                 && let Some(provider) = unapplied_provider(cx, app, op, &used.object)
             {
-                return report(cx, pod, app, op, &used, &provider);
+                return report(cx, &pod.reference(), app, op, &used, &provider);
             }
         }
     }
@@ -90,7 +121,12 @@ fn unapplied_provider(
     let exists = both
         .iter()
         .any(|object| inventory.exists(object).found().is_some());
+    let is_reported = cx
+        .findings
+        .iter()
+        .any(|found| found.object == *missing && OF_ABSENCE.contains(&&*found.runbook));
     let is_absent = resource.health == Some(Health::Missing)
+        || is_reported
         || both
             .iter()
             .any(|object| inventory.exists(object).is_absent());
@@ -100,7 +136,7 @@ fn unapplied_provider(
 
 fn report(
     cx: &mut Context<'_>,
-    pod: &Pod,
+    own: &ObjectRef,
     app: &App,
     op: &Operation,
     used: &Use<'_>,
@@ -108,11 +144,10 @@ fn report(
 ) {
     let describe = |object: &ObjectRef| format!("{} {}", object.kind, object.key.name);
     let object = app.reference();
-    let own = pod.reference();
-    let user = describe(&cx.inventory().workload_of(&own));
+    let user = describe(&cx.inventory().workload_of(own));
     let missing = describe(&used.object);
     let provider = describe(provider);
-    let reference = field(&own, &used.path, &*missing);
+    let reference = field(own, &used.path, &*missing);
     let unapplied = field(
         &object,
         "status.resources",
@@ -131,6 +166,7 @@ fn report(
         ("user", &*user),
         ("missing", &*missing),
         ("provider", &*provider),
+        ("is_hook", &*awaits_hook(op).to_string()),
     ];
     let before = cx.findings.mark();
     let finding = Finding::new(causes::NEEDED_IN_LATER_WAVE, &object, level)
@@ -138,6 +174,6 @@ fn report(
         .facts(&facts)
         .confirmed_by(values);
     cx.report(finding);
-    let is_effect = |found: &Finding| OF_ABSENCE.contains(&&*found.runbook) && found.quotes(&own);
+    let is_effect = |found: &Finding| OF_ABSENCE.contains(&&*found.runbook) && found.quotes(own);
     cx.explain(is_effect, before, confidence::LIKELY);
 }

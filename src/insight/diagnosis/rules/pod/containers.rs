@@ -70,6 +70,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod, status: &ContainerStatus)
     if !cx.findings.iter().any(is_own_cause) {
         container_logs::unexplained(cx, pod, status, exit);
     }
+    resolve::variable::defined_later(cx, pod, name);
 }
 
 /// Adds facts about the container to a signal.

@@ -85,8 +85,14 @@ pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod) -> bool {
         fallback::pod(cx, pod);
     }
     let is_explained = cx.findings.has_since(before);
+    // An init container may have logged an error that it has since outlived.
+    let is_aside = |found: &Finding| {
+        let first = found.evidence.first();
+        found.confidence < confidence::POSSIBLE && first.is_some_and(|item| item.log.is_some())
+    };
+    let lacks_reason = cx.findings.since(before).all(is_aside);
     match stage {
-        Stage::Starting if !is_explained => waiting::stage(cx, pod),
+        Stage::Starting if lacks_reason => waiting::stage(cx, pod),
         Stage::Running if !is_explained => waiting::readiness_gate(cx, pod),
         _ => {}
     }

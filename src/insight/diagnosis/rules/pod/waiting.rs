@@ -43,10 +43,14 @@ pub(super) fn stage(cx: &mut Context<'_>, pod: &Pod) {
         );
         let state = pod.conditions.as_slice().condition("Initialized");
         let state = state.map(|own| conditions::signal(&pod.reference(), own).evidence());
-        waits(causes::POD_WAITS_FOR_INIT, pod)
-            .fact("container", &container.name)
-            .evidence(state)
-            .evidence((!command.is_empty()).then_some(quote))
+        Finding::new(
+            causes::POD_WAITS_FOR_INIT,
+            &pod.reference(),
+            confidence::POSSIBLE,
+        )
+        .fact("container", &container.name)
+        .evidence(state)
+        .evidence((!command.is_empty()).then_some(quote))
     } else if progress.is_some() || has_sandbox {
         for_container(pod, progress)
     } else if pod.all_statuses().next().is_none() {

@@ -60,7 +60,13 @@ pub(super) fn rejected(cx: &Context<'_>, failure: &Failure<'_>) -> Option<Lead> 
         return None;
     }
     let message = line::message(&failure.signal.text);
-    let lead = |confidence| Lead::new(causes::APP_CONFIG_ERROR, confidence).with("error", &message);
+    let has_exponent = |word: &&str| word.contains("e+") && word.parse::<f64>().is_ok();
+    let exponent = failure.error.words().find(has_exponent);
+    let lead = |confidence| {
+        Lead::new(causes::APP_CONFIG_ERROR, confidence)
+            .with("error", &message)
+            .with_some("exponent", exponent)
+    };
     if let Some((setting, _)) = line {
         let confidence = if is_exact {
             confidence::CONFIRMED

@@ -18,7 +18,7 @@ mod open_mode;
 mod program;
 mod rbac;
 mod traceback;
-mod variable;
+pub(crate) mod variable;
 
 use crate::{
     domain::{Container, Pod},

@@ -2,10 +2,11 @@
 
 use super::failure::{Failure, Lead};
 use crate::{
-    domain::Lookup,
+    domain::{Container, EnvValue, Lookup, Pod, Text},
     insight::diagnosis::{
         causes, confidence,
-        engine::context::Context,
+        engine::{context::Context, findings::Finding, signal::field},
+        logs::error_text::has_word,
         lookup::{
             mounts,
             settings::{self, Setting, Source},
@@ -71,6 +72,61 @@ pub(super) fn unexpanded(_: &Context<'_>, failure: &Failure<'_>) -> Option<Lead>
             lead.changing(Some(setting))
                 .checked(format!("{written} is not expanded")),
         )
+    })
+}
+
+/// Reports a variable that refers to one that comes later in `env`, and so keeps the reference as it is. An
+/// error need not show that, as when the reference stands for a password.
+pub(crate) fn defined_later(cx: &mut Context<'_>, pod: &Pod, container: &str) {
+    let is_settled = |found: &Finding| found.confirmed && found.confidence >= confidence::CONFIRMED;
+    let Some((user, later)) = pod.spec.container(container).and_then(forward_reference) else {
+        return;
+    };
+    if cx.findings.iter().any(is_settled) {
+        return;
+    }
+    let object = pod.reference();
+    let path = |name: &str| format!("spec.containers[{container}].env[{name}]");
+    let is_involved = |found: &Finding| {
+        found.evidence.iter().any(|item| {
+            let is_about =
+                |name: &&Text| item.reference.ends_with(&path(name)) || has_word(&item.quote, name);
+            item.object == object && [user, later].iter().any(is_about)
+        })
+    };
+    let level = if cx.findings.iter().any(is_involved) {
+        confidence::STRONG
+    } else {
+        confidence::POSSIBLE
+    };
+    let text = format!("{user} has $({later}), which is defined after it");
+    let finding = Finding::new(causes::VARIABLE_NOT_EXPANDED, &object, level)
+        .evidence([field(&object, &path(user), text)])
+        .fact("container", container)
+        .fact("later", later)
+        .fact("reference", &format!("$({later})"))
+        .fact("setting", &format!("variable {user}"));
+    let before = cx.findings.mark();
+    cx.report(finding);
+    let is_effect =
+        |found: &Finding| found.runbook != causes::VARIABLE_NOT_EXPANDED && is_involved(found);
+    cx.explain(is_effect, before, confidence::STRONG);
+}
+
+/// Returns the first variable that refers to a later one, and that one.
+fn forward_reference(container: &Container) -> Option<(&Text, &Text)> {
+    let env = &container.env;
+    env.iter().enumerate().find_map(|(at, user)| {
+        let EnvValue::Literal(text) = &user.value else {
+            return None;
+        };
+        let later = env[at + 1..].iter().find(|later| {
+            let reference = format!("$({})", later.name);
+            text.contains(&reference)
+                && !text.contains(&format!("${reference}"))
+                && env[..at].iter().all(|earlier| earlier.name != later.name)
+        });
+        Some((&user.name, &later?.name))
     })
 }
 

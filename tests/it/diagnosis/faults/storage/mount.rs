@@ -287,9 +287,18 @@ fn the_path_that_a_driver_misses_is_compared_with_that_of_the_pv() {
 }
 
 #[test]
-fn an_fs_group_that_is_set_is_not_advised() {
-    for (group, is_advised) in [(json!(null), true), (json!(568), false)] {
+fn an_fs_group_is_advised_only_if_it_is_not_set_and_the_volume_gets_it() {
+    for (group, policy, is_advised) in [
+        (json!(null), "File", true),
+        (json!(568), "File", false),
+        (json!(null), "ReadWriteOnceWithFSType", false),
+    ] {
         let cause = using(bound(pending()), "web-1-a")
+            .patch(
+                "CSIDriver",
+                DRIVER,
+                json!({"spec": {"fsGroupPolicy": policy}}),
+            )
             .container(
                 "web",
                 json!({"volumeMounts": [{"name": "data", "mountPath": "/data"}]}),

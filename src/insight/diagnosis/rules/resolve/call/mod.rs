@@ -16,7 +16,7 @@ use std::sync::Arc;
 
 use super::failure::{Failure, Lead};
 use crate::{
-    domain::{Pod, Service},
+    domain::{Key, Pod, Service},
     insight::diagnosis::{
         causes, confidence,
         engine::{
@@ -184,6 +184,9 @@ fn unresolved(cx: &mut Context<'_>, call: &Call<'_>) -> bool {
     if service.is_some() && server::any_down(cx, call) {
         return true;
     }
+    if !is_unanswered && let Some(lead) = target.and_then(|target| short_name(call, target)) {
+        return call.conclude(cx, lead);
+    }
     let (cause, confidence) = match service {
         Some(_) if call.tie == Tie::Named => (causes::DNS_LOOKUP_FAILED, confidence::SUPPORTED),
         _ if is_unanswered => (causes::DNS_LOOKUP_UNANSWERED, confidence::POSSIBLE),
@@ -196,4 +199,25 @@ fn unresolved(cx: &mut Context<'_>, call: &Call<'_>) -> bool {
         .facts(&facts);
     cx.report(finding);
     false
+}
+
+/// Finds the short name of a Service in a program that asks a name server itself, and so adds no search
+/// domain.
+fn short_name(call: &Call<'_>, target: &Target<'_>) -> Option<Lead> {
+    let host = &target.at.host;
+    let service = target
+        .service
+        .as_ref()
+        .filter(|_| !host.contains(".svc."))?;
+    let is_resolver = |setting: &&Setting| {
+        let mut names = setting.names();
+        names.any(|name| matches!(name, "resolver" | "resolvers" | "nameserver"))
+    };
+    let resolver = call.failure.settings.iter().find(is_resolver)?;
+    let Key { namespace, name } = &service.meta.key;
+    let lead = Lead::new(causes::SHORT_NAME_NOT_RESOLVED, confidence::STRONG)
+        .with("host", host)
+        .with("full_name", format!("{name}.{namespace}.svc.cluster.local"))
+        .changing(target.setting);
+    Some(lead.quoting([resolver.evidence()]))
 }

@@ -216,16 +216,25 @@ pub(super) fn reachable(cx: &mut Context<'_>, call: &Call<'_>) -> bool {
     let Some(service) = call.server() else {
         return false;
     };
-    if call.tie != Tie::Named || ready_pods(cx, call, service).is_empty() {
+    if ready_pods(cx, call, service).is_empty() {
         return false;
     }
+    let is_named = call.tie == Tie::Named;
     // An error that a runbook knows is the server's answer.
     let is_answer = cx
         .findings
         .root_causes(Mark::START, confidence::STRONG)
         .any(|found| found.cause != causes::DEPENDENCY_REFUSED && resolve::quotes(found, signal));
-    if is_answer || selector::selects_others(cx, service, signal, confidence::STRONG) {
-        return !is_answer;
+    let level = if is_named {
+        confidence::STRONG
+    } else {
+        confidence::POSSIBLE
+    };
+    if !is_answer && selector::selects_others(cx, service, signal, level) {
+        return true;
+    }
+    if is_answer || !is_named {
+        return false;
     }
     let ports = ports::format_service_ports(service);
     let served = field(&service.reference(), "spec.ports[].port", &ports);
