@@ -91,6 +91,16 @@ fn an_init_container_that_does_not_end_is_shown_with_its_log() {
         .log_file("web-1-a/seed.log", "INFO watching\n");
     let cause = stage(&cluster, "unexplained");
     assert!(cause.title.contains("init container seed"), "{cause:#?}");
+    let release = json!({"metadata": {"labels": {"app.kubernetes.io/instance": "shop"}}});
+    let released = cluster
+        .patch("Pod", POD, release.clone())
+        .patch("Deployment", "api", release)
+        .log("api", "ERROR found no shelf to fill\n");
+    let title = released.scan().incidents.swap_remove(0).title;
+    assert!(
+        title.ends_with("api logs: found no shelf to fill"),
+        "{title}"
+    );
     for quote in ["seed --watch", "INFO watching"] {
         assert!(
             cause.evidence.iter().any(|item| item.quote == quote),
@@ -122,4 +132,11 @@ fn a_readiness_gate_is_named() {
             .title
             .contains("example.org/registered")
     );
+}
+
+#[test]
+fn a_service_joins_the_incident_of_a_pod_that_gives_no_reason() {
+    let deleted = json!({"metadata": {"deletionTimestamp": ago(600)}});
+    let cluster = creating(false, json!({})).patch("Pod", POD, deleted);
+    stage(&cluster, "unexplained");
 }
