@@ -66,7 +66,8 @@ fn terms(sentence: &str) -> Vec<String> {
     terms.filter(|term| !term.is_empty()).collect()
 }
 
-/// Adds the remedy to the steps, unless those of a confirmed cause have it. It leads unless the cause is likely, or the remedy is risky.
+/// Adds the remedy to the steps, unless those of a confirmed cause have it. It comes first for a cause
+/// that is less than likely, and last if it is risky.
 pub(super) fn add_step(cx: &Context<'_>, finding: &Finding, cause: &mut Cause) {
     let Some((pod, remedy)) = stated(cx, finding) else {
         return;

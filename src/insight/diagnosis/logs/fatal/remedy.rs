@@ -34,13 +34,15 @@ static IDLE: Pattern = LazyLock::new(|| {
     .ok()
 });
 
-/// Advice that destroys something, and the names of things whose removal is only a change of a setting.
+/// Advice that destroys something.
 static DESTROYS: Pattern = LazyLock::new(|| {
     Regex::new(r"(?i-u)\b((delet|remov|wip|eras|purg|truncat|recreat|re-?initializ)(e|ing)|reset\w*|reformat|drop|repair|rm|force)\b|--fix").ok()
 });
+/// A removal that only changes a setting.
 static SETTING: Pattern = LazyLock::new(|| {
     Regex::new(r"(?i-u)\b(remove|drop|delete) (the|this|that) ([-\w.'`]+ )?(option|setting|flag|variable|parameter|argument|directive|line)").ok()
 });
+/// Advice that gives more access.
 static WIDENS: Pattern =
     LazyLock::new(|| Regex::new(r"(?i-u)privileged|as root|sudo|\b0?777\b|insecure|=trust").ok());
 
