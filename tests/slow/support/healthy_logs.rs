@@ -2,10 +2,18 @@
 
 use std::path::Path;
 
-use redbutton::internal::insight::diagnosis::Diagnosis;
+use redbutton::internal::{
+    domain::ObjectRef,
+    insight::diagnosis::{Diagnosis, diagnose},
+};
 use regex::Regex;
 
 use crate::common::cluster::{Cluster, storage};
+
+/// Diagnoses an object without judging its steps: a healthy log has no fault that they could fit.
+fn diagnosed(cluster: &Cluster, kind: &str, name: &str) -> Diagnosis {
+    cluster.with_case(|case| diagnose(case, &ObjectRef::new(kind, "shop", name)).unwrap())
+}
 
 /// Returns each runbook that a log line has matched, with that line.
 fn matches(diagnosis: &Diagnosis) -> Vec<(&str, &str)> {
@@ -25,13 +33,17 @@ fn matches(diagnosis: &Diagnosis) -> Vec<(&str, &str)> {
 pub fn assert_no_cause(name: &str, log: &str) {
     assert!(!log.trim().is_empty(), "{name} has logged nothing");
     let ready = Cluster::healthy().log("web", log);
-    assert_eq!(matches(&ready.diagnose("Deployment", "web")), [], "{name}");
+    assert_eq!(
+        matches(&diagnosed(&ready, "Deployment", "web")),
+        [],
+        "{name}"
+    );
     let marked =
         Regex::new(r#"^[WE]\d{4} |level\W+(warn|error)|WARNING|ERROR|FATAL|^redis: "#).unwrap();
     let driver = storage::pending().log_file(storage::DRIVER_LOG, log);
     for diagnosis in [
-        ready.crashing("web").diagnose("Deployment", "web"),
-        driver.diagnose("PersistentVolumeClaim", "data"),
+        diagnosed(&ready.crashing("web"), "Deployment", "web"),
+        diagnosed(&driver, "PersistentVolumeClaim", "data"),
     ] {
         for (runbook, line) in matches(&diagnosis) {
             assert!(marked.is_match(line), "{name}: {runbook} matches {line}");

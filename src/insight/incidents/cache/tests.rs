@@ -100,10 +100,10 @@ fn a_starting_pod_is_diagnosed_again_when_a_grace_period_ends() {
     assert_eq!(diagnose_after(0), (false, 1));
     assert_eq!(diagnose_after(89), (false, 1));
     assert_eq!(diagnose_after(90), (false, 2));
+    assert_eq!(diagnose_after(300), (false, 2));
+    assert_eq!(diagnose_after(301), (true, 3));
     // no result is kept for more than five minutes
-    assert_eq!(diagnose_after(389), (false, 2));
-    assert_eq!(diagnose_after(390), (false, 3));
-    assert_eq!(diagnose_after(600), (false, 3));
+    assert_eq!(diagnose_after(600), (true, 3));
     assert_eq!(diagnose_after(601), (true, 4));
     assert_eq!(diagnose_after(750), (true, 4));
 }

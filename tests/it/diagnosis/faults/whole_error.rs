@@ -150,6 +150,7 @@ fn advice_that_fits_any_error_is_no_step() {
         "FATAL the shelf is full. Please report this bug.\n",
         "FATAL the shelf is full\nTry 'shelf --help' for more information.\n",
         "FATAL you can't fill a full shelf\n",
+        "The owner must be shop\none\ntwo\nthree\nfour\nPlease fill the shelf\n",
         "FATAL create shelf: remove label: it is stuck\n",
         "FATAL the shelf is full, please try again later\n",
     ] {

@@ -9,6 +9,8 @@ use crate::insight::diagnosis::logs::line::{self, Role};
 
 type Pattern = LazyLock<Option<Regex>>;
 
+/// Advice that is further below an error is about something else.
+const MAX_LINES_BELOW: usize = 4;
 /// The verbs with which advice starts.
 const VERBS: &str = "try|consider|ensure|run|re-?run|set|unset|use|add|pass|specify|provide|increase|raise|\
     lower|remove|delete|upgrade|install|enable|disable|change|rename|move|restart|start|create|make";
@@ -29,7 +31,7 @@ static ORDER: Pattern = LazyLock::new(|| Regex::new(&format!("(?i-u)^({VERBS}) "
 /// Advice that fits any error, and verbs that only name a failure.
 static IDLE: Pattern = LazyLock::new(|| {
     Regex::new(
-        r"(?i-u)--help|\b((must|should|can) not|report (this|it|an?|the)|(file|open|submit) an? (bug|issue)|contact|try again|retry|wait|for (more |further )?(details|information|help)|see|refer to|consult|(check|review|read) (the|your) (\w+ )?(logs?|doc\w*|output)|debug|verbose|\w*(stack ?|back)trace)\b|^\w+ (failed|error)",
+        r"(?i-u)--help|\b((must|should|can) not|can now|report (this|it|an?|the)|(file|open|submit) an? (bug|issue)|contact|try again|retry|wait|for (more |further )?(details|information|help)|see|refer to|consult|(check|review|read) (the|your) (\w+ )?(logs?|doc\w*|output)|debug|verbose|\w*(stack ?|back)trace)\b|^\w+ (failed|error)",
     )
     .ok()
 });
@@ -80,7 +82,8 @@ impl Block {
     /// Returns the sentences from the error on, each with whether a label announces it as advice.
     fn sentences(&self) -> Vec<(String, bool)> {
         let mut paragraphs: Vec<(String, bool)> = Vec::new();
-        let lines = self.lines[self.error.start..].iter();
+        let lines = self.lines.iter().take(self.error.end + MAX_LINES_BELOW);
+        let lines = lines.skip(self.error.start);
         let lines = lines.filter(|text| line::role(text) != Role::Frame);
         for text in lines.take_while(|text| line::role(text) != Role::Info) {
             let label = LABEL.as_ref().and_then(|label| label.find(text));
