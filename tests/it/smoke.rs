@@ -146,25 +146,3 @@ fn the_deletion_of_a_pvc_without_a_backup_is_refused_without_the_override() {
         .find(|pvc| pvc["metadata"]["name"] == "grafana-data");
     assert!(pvc.unwrap()["metadata"]["deletionTimestamp"].is_null());
 }
-
-#[test]
-fn a_capture_with_the_name_of_an_archive_is_an_archive() {
-    let home = tempfile::tempdir().unwrap();
-    let folder = tempfile::tempdir().unwrap();
-    let run = |arguments: &[&str]| {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_redbutton"));
-        command.env_clear().env("HOME", home.path());
-        Run::of(command.current_dir(&folder).args(arguments))
-    };
-    let captured = run(&["--demo", "capture", "lab.tar.gz"]);
-    assert_eq!(captured.code, 0, "{captured:?}");
-    for refused in ["lab.tar.gz", "lab.zip"] {
-        assert_eq!(run(&["--demo", "capture", refused]).code, 64);
-    }
-    assert_eq!(fs::read_dir(&folder).unwrap().count(), 1);
-    let archive = fs::read(folder.path().join("lab.tar.gz")).unwrap();
-    assert_eq!(archive[..2], [0x1f, 0x8b]);
-    let read = run(&["--dump", "lab.tar.gz", "diagnose"]);
-    assert_eq!((read.code, &*read.stderr), (2, ""), "{read:?}");
-    assert!(!read.stdout.contains(" 0 logs"), "{read:?}");
-}

@@ -8,6 +8,8 @@ use std::{
     process::{Child, Command, Stdio},
 };
 
+use crate::common::run::Run;
+
 const PROGRAM: &str = env!("CARGO_BIN_EXE_redbutton");
 
 struct Lab(Child);
@@ -161,4 +163,26 @@ fn a_killed_capture_is_no_dump_and_the_next_one_replaces_it() {
     assert!(stdout.contains(" kinds, "), "{stdout}");
     assert!(!staging.exists() && dir.join("objects/pods.json").exists());
     assert_eq!(String::from_utf8(report().stderr).unwrap(), "");
+}
+
+#[test]
+fn a_capture_with_the_name_of_an_archive_is_an_archive() {
+    let home = tempfile::tempdir().unwrap();
+    let folder = tempfile::tempdir().unwrap();
+    let run = |arguments: &[&str]| {
+        let mut command = Command::new(PROGRAM);
+        command.env_clear().env("HOME", home.path());
+        Run::of(command.current_dir(&folder).args(arguments))
+    };
+    let captured = run(&["--demo", "capture", "lab.tar.gz"]);
+    assert_eq!(captured.code, 0, "{captured:?}");
+    for refused in ["lab.tar.gz", "lab.zip"] {
+        assert_eq!(run(&["--demo", "capture", refused]).code, 64);
+    }
+    assert_eq!(std::fs::read_dir(&folder).unwrap().count(), 1);
+    let archive = std::fs::read(folder.path().join("lab.tar.gz")).unwrap();
+    assert_eq!(archive[..2], [0x1f, 0x8b]);
+    let read = run(&["--dump", "lab.tar.gz", "diagnose"]);
+    assert_eq!((read.code, &*read.stderr), (2, ""), "{read:?}");
+    assert!(!read.stdout.contains(" 0 logs"), "{read:?}");
 }
