@@ -95,10 +95,10 @@ fn an_init_container_that_does_not_end_is_shown_with_its_log() {
     let released = cluster
         .patch("Pod", POD, release.clone())
         .patch("Deployment", "api", release)
-        .log("api", &"ERROR found no shelf to fill\n".repeat(4));
+        .log("api", &"ERROR no shelf is available\n".repeat(4));
     let title = released.scan().incidents.swap_remove(0).title;
     assert!(
-        title.ends_with("api logs: found no shelf to fill"),
+        title.ends_with("api logs: no shelf is available"),
         "{title}"
     );
     for quote in ["seed --watch", "INFO watching"] {
