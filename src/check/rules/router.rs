@@ -33,7 +33,12 @@ fn routers(inventory: &Inventory) -> impl Iterator<Item = &Pod> {
 /// Returns the addresses that the routers connect from, if all are known. The network plugin chooses
 /// that of a router with `hostNetwork`.
 fn addresses(inventory: &Inventory) -> Option<Vec<IpAddr>> {
-    let address = |pod: &Pod| pod.ip.parse().ok().filter(|_| !pod.spec.host_network);
+    let address = |pod: &Pod| {
+        if pod.spec.host_network {
+            return None;
+        }
+        pod.ip.parse().ok()
+    };
     let all: Vec<IpAddr> = routers(inventory).map(address).collect::<Option<_>>()?;
     (!all.is_empty()).then_some(all)
 }

@@ -18,9 +18,10 @@ pub(super) fn may_stop<'a>(inventory: &Inventory, pods: &[&'a Pod]) -> Vec<&'a P
         let mut attached = None;
         for node in inventory.csi_nodes.iter() {
             for (driver, limit) in &node.drivers {
-                let Some(limit) = limit.filter(|_| new.iter().any(|pv| may_use(pv, driver))) else {
+                let Some(limit) = *limit else { continue };
+                if !new.iter().any(|pv| may_use(pv, driver)) {
                     continue;
-                };
+                }
                 let attached = attached.get_or_insert_with(|| by_node(inventory));
                 let all = attached
                     .get(node.meta.name())

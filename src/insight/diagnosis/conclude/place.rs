@@ -218,8 +218,11 @@ pub(super) fn to_template(cx: &Context<'_>, cause: &mut Cause) {
         let workload = name(&cause.object);
         let source = label(&owner.kind, &owner.name);
         // A name alone may be that of the workload or of a container.
-        let named =
-            with_name(step, &owner.kind, &owner.name).filter(|_| step.contains(&*owner.kind));
+        let named = if step.contains(&*owner.kind) {
+            with_name(step, &owner.kind, &owner.name)
+        } else {
+            None
+        };
         *step = named.unwrap_or_else(|| format!("In {source}, which generates {workload}: {step}"));
         fix.summary.clone_from(step);
     }

@@ -219,8 +219,12 @@ fn fix(cx: &Context<'_>, finding: &Finding, runbook: &Runbook) -> Fix {
     steps.extend(lossy);
     let summary = steps.first().cloned().unwrap_or_default();
     let is_in_git = is_specific && is_in_manifest(runbook) && !facts.contains_key("expansion");
-    let source = facts.get("app").zip(facts.get("path"));
-    let (app, path) = source.filter(|_| is_in_git).unzip();
+    let source = if is_in_git {
+        facts.get("app").zip(facts.get("path"))
+    } else {
+        None
+    };
+    let (app, path) = source.unzip();
     let manual = commands(cx, finding, &runbook.glass).into_iter();
     steps.extend(manual.map(|command| format!("Break-glass: {command}")));
     let fix = Fix {

@@ -23,7 +23,8 @@ pub(super) fn sentences(
     facts: &Facts,
 ) -> (Vec<String>, Vec<String>) {
     let is_confirmed = finding.confirmed && finding.confidence >= confidence::CONFIRMED;
-    let (mut first, mut last) = (Vec::new(), Vec::new());
+    let mut first = Vec::new();
+    let mut last = Vec::new();
     for step in steps {
         let Some((mut text, risk)) = render(cx, finding, step, facts, fill_step) else {
             continue;

@@ -44,7 +44,10 @@ impl Diagnosis {
     /// Drops the failed checks that only repeat the state or the first cause. One always stays, so that
     /// the checks of a fault never read as good news.
     pub(crate) fn drop_repeated_checks(&mut self) {
-        let Some(cause) = self.causes.first().filter(|_| self.fault) else {
+        if !self.fault {
+            return;
+        }
+        let Some(cause) = self.causes.first() else {
             return;
         };
         let subject = self.subject.short();

@@ -30,9 +30,18 @@ static ADVICE: Pattern = LazyLock::new(|| {
 static ORDER: Pattern = LazyLock::new(|| Regex::new(&format!("(?i-u)^({VERBS}) ")).ok());
 /// Advice that fits any error, and verbs that only name a failure.
 static IDLE: Pattern = LazyLock::new(|| {
-    Regex::new(
-        r"(?i-u)--help|\b((must|should|can) not|can now|report (this|it|an?|the)|(file|open|submit) an? (bug|issue)|contact|try again|retry|wait|for (more |further )?(details|information|help)|see|refer to|consult|(check|review|read) (the|your) (\w+ )?(logs?|doc\w*|output)|debug|verbose|\w*(stack ?|back)trace)\b|^\w+ (failed|error)",
-    )
+    let phrases = [
+        "(must|should|can) not|can now",
+        "report (this|it|an?|the)|(file|open|submit) an? (bug|issue)|contact",
+        "try again|retry|wait",
+        "for (more |further )?(details|information|help)|see|refer to|consult",
+        r"(check|review|read) (the|your) (\w+ )?(logs?|doc\w*|output)",
+        r"debug|verbose|\w*(stack ?|back)trace",
+    ];
+    let phrases = phrases.join("|");
+    Regex::new(&format!(
+        r"(?i-u)--help|\b({phrases})\b|^\w+ (failed|error)"
+    ))
     .ok()
 });
 

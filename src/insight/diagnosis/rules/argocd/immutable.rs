@@ -48,7 +48,11 @@ pub(crate) fn facts(
     };
     // An object of that name here says nothing about another cluster.
     let is_here = app.is_none_or(|app| app.deploys_beside_itself());
-    let live = inventory.object(&changed).filter(|_| is_here);
+    let live = if is_here {
+        inventory.object(&changed)
+    } else {
+        None
+    };
     let field = match (kind, path) {
         ("PersistentVolumeClaim", "spec") => claim_field(rest).unwrap_or_else(|| path.into()),
         ("PersistentVolume", "nodeAffinity" | "volumeMode") => format!("spec.{path}"),
