@@ -343,7 +343,7 @@ impl World {
         })
     }
 
-    /// Returns the namespaces in which a pod or a workload changed since the previous call. The empty
+    /// Returns the namespaces in which a pod, a workload or a PDB changed since the previous call. The empty
     /// name stands for a node.
     pub(super) fn take_changed_namespaces(&self) -> BTreeSet<String> {
         self.with(|state| std::mem::take(&mut state.changed_namespaces))
@@ -490,7 +490,7 @@ impl State {
         object: Arc<Value>,
         event_type: WatchEventType,
     ) {
-        if kind.group == "apps" || matches!(kind.kind, "Pod" | "Node") {
+        if kind.group == "apps" || matches!(kind.kind, "Pod" | "Node" | "PodDisruptionBudget") {
             let (namespace, _) = object_key(kind, &object);
             self.changed_namespaces.insert(namespace);
         }

@@ -18,7 +18,7 @@ use super::{
 };
 use crate::lab::{
     objects::stamp,
-    sim::{apps::CRD, garbage_collector, provision},
+    sim::{apps::CRD, disruption, garbage_collector, provision},
     state::Lab,
     world::{WriteError, name_suffix, uid},
 };
@@ -380,22 +380,16 @@ fn evict(lab: &Lab, request: &KubeRequest, sent: &Value, dry: bool) -> Response 
         return reply;
     }
     let budgets = lab.world.all("PodDisruptionBudget");
-    let blocking = budgets.iter().find(|budget| {
-        budget["metadata"]["namespace"] == pod["metadata"]["namespace"]
-            && budget["spec"]["selector"]["matchLabels"]
-                .as_object()
-                .is_some_and(|wanted| {
-                    !wanted.is_empty()
-                        && wanted
-                            .iter()
-                            .all(|(key, value)| pod["metadata"]["labels"][key] == *value)
-                })
-            && budget["status"]["disruptionsAllowed"].as_i64().unwrap_or(0) < 1
-    });
-    if let Some(budget) = blocking {
+    let own = budgets
+        .iter()
+        .filter(|budget| disruption::selects(budget, &pod));
+    let blocking = own
+        .map(|budget| (budget, disruption::status(&lab.world, budget)))
+        .find(|(_, status)| status["disruptionsAllowed"].as_i64().unwrap_or(0) < 1);
+    if let Some((budget, status)) = blocking {
         let name = budget["metadata"]["name"].as_str().unwrap_or_default();
         let message = "Cannot evict pod as it would violate the pod's disruption budget.";
-        let causes = json!({"causes": [{"reason": "DisruptionBudget", "message": format!("The disruption budget {name} needs {} healthy pods and has {} currently", budget["status"]["desiredHealthy"], budget["status"]["currentHealthy"])}]});
+        let causes = json!({"causes": [{"reason": "DisruptionBudget", "message": format!("The disruption budget {name} needs {} healthy pods and has {} currently", status["desiredHealthy"], status["currentHealthy"])}]});
         return response::failure(429, "TooManyRequests", message, causes);
     }
     if !dry {

@@ -47,6 +47,7 @@ pub(crate) fn tick(world: &World, at: Timestamp) {
     super::garbage_collector::retry(world, at);
     provision::reconcile_pvcs(world, at);
     super::volumes::reconcile(world, at);
+    super::disruption::tick(world, |namespace| changed.contains(namespace), at);
     argocd::controller::tick(world, at);
 }
 

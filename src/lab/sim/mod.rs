@@ -4,6 +4,7 @@ pub(super) mod apps;
 mod cert_manager;
 pub(super) mod controllers;
 pub(super) mod democratic_csi;
+pub(super) mod disruption;
 mod external_secrets;
 pub(super) mod garbage_collector;
 pub(super) mod jobs;

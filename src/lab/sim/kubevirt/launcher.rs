@@ -58,6 +58,12 @@ pub(super) fn create_pod(
     let mut spec = spec(instance);
     if let Some(migration) = migration {
         labels["kubevirt.io/migrationJobUID"] = migration["metadata"]["uid"].clone();
+        let added = migration["spec"]["addedNodeSelector"].as_object();
+        for (label, value) in added.into_iter().flatten() {
+            if spec["nodeSelector"][label].is_null() {
+                spec["nodeSelector"][label] = value.clone();
+            }
+        }
         let same_vmi = json!({"matchLabels": {"kubevirt.io/created-by": meta["uid"]}});
         spec["affinity"] = json!({"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [{"labelSelector": same_vmi, "topologyKey": "kubernetes.io/hostname"}]}});
     }
