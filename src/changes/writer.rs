@@ -9,7 +9,8 @@ use crate::{
     },
     gate::{
         ArgoWriter, ClientError, DryRun, Executor, Keeper, KubeWriter, NotKept, OperationPlan,
-        PveWriter, SenderError, SilenceWriter, Stop, Target, Writer, keep::KeepRules,
+        PveWriter, Running, SenderError, SilenceWriter, Stop, Target, Writer,
+        command::ClearedCommand, keep::KeepRules,
     },
     inventory::KeepChoice,
     sources::{
@@ -108,6 +109,22 @@ impl WriteConnection {
         let connection = Self::of(ctx, plan, None, Stop::default()).await?;
         let checked = connection.writer().recheck(plan).await;
         checked.map_err(DryRunError::Failed)
+    }
+
+    /// Records the maintenances of a typed drain on its nodes. After a typed uncordon, the record
+    /// is outdated by itself.
+    pub(crate) async fn start_maintenances(
+        ctx: &Ctx,
+        command: &ClearedCommand,
+        running: &Running,
+    ) -> Result<(), DryRunError> {
+        let Some(plan) = command.plan().filter(|plan| plan.starts_maintenance()) else {
+            return Ok(());
+        };
+        let writer = kube_writer(ctx, &plan.context, Stop::default()).await;
+        let writer = writer.map_err(WriterError::from)?;
+        let recorded = writer.start_maintenances(command, running).await;
+        recorded.map_err(DryRunError::Failed)
     }
 }
 

@@ -162,7 +162,7 @@ impl Fixer {
         let Some(cause) = diagnosis.causes.get(index) else {
             return trace.into();
         };
-        if cause.id == causes::NODE_RETURNED {
+        if matches!(&*cause.id, causes::NODE_RETURNED | causes::NODE_MAINTENANCE) {
             return trace.into();
         }
         // Without the pod, nothing tells which commits came after its failure.

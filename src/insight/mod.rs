@@ -44,6 +44,7 @@ pub(crate) mod graph;
 pub(crate) mod health;
 pub(crate) mod incidents;
 pub(crate) mod installation;
+pub(crate) mod maintenance;
 pub(crate) mod policy;
 pub(crate) mod repair;
 pub(crate) mod revisions;

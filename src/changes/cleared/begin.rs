@@ -24,5 +24,10 @@ pub(crate) async fn begin(
     if let Some(plan) = cleared.plan() {
         WriteConnection::recheck(ctx, plan).await?;
     }
-    Ok(cleared.begin(&executor(ctx, who)).await?)
+    let running = cleared.begin(&executor(ctx, who)).await?;
+    // Without its record, a drain only rings more.
+    if let Err(err) = WriteConnection::start_maintenances(ctx, cleared, &running).await {
+        tracing::warn!(%err, "the maintenance is not recorded");
+    }
+    Ok(running)
 }

@@ -40,6 +40,9 @@ impl HasMeta for Node {
 }
 
 impl Node {
+    /// The annotation with the record of its last maintenance.
+    pub(crate) const MAINTENANCE: &str = "redbutton.io/maintenance";
+
     /// Returns the roles from the node's labels, in alphabetical order; `worker` if none is set.
     pub fn roles(&self) -> Vec<&str> {
         let roles: Vec<&str> = self
@@ -73,6 +76,6 @@ pub struct Taint {
     pub value: Text,
     /// `NoSchedule`, `PreferNoSchedule` or `NoExecute`.
     pub effect: Text,
-    /// When it was added (NoExecute only).
+    /// When it was added, if a controller has done that.
     pub since: Option<Time>,
 }

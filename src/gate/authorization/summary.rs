@@ -6,7 +6,7 @@ use super::title::title;
 use crate::gate::{
     AffectedObject, DryRun, ImpactLine, OperationPlan, Target, Tier,
     model::{data_effect::DataEffect, stakes::Stakes},
-    operation::{AppOperation, Operation},
+    operation::{AppOperation, Operation, VmOperation},
 };
 
 /// A change of any kind, as it is shown and journalled.
@@ -95,7 +95,7 @@ pub(crate) enum Count {
     RecreatedPods,
     /// The pods that a drain evicts.
     Evicted(usize),
-    /// Nothing: it adds something, so that many targets are no riskier than one.
+    /// Nothing: it adds something or puts it back, so that many targets are no riskier than one.
     Nothing,
 }
 
@@ -200,6 +200,7 @@ impl Summary {
             dry_run,
             count: match plan.evicted.iter().map(Vec::len).sum() {
                 0 if plan.operation.is_guided() && plan.tier < Tier::Destroy => Count::Nothing,
+                0 if plan.operation == Operation::Vm(VmOperation::MoveBack) => Count::Nothing,
                 0 if plan.removes_only_recreated_pods() => Count::RecreatedPods,
                 0 => Count::Targets,
                 pods => Count::Evicted(pods),

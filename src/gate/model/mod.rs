@@ -10,6 +10,7 @@ pub(super) mod drift;
 pub(super) mod dry_run;
 pub(super) mod git_way;
 pub(super) mod impact_line;
+pub(super) mod maintenance;
 pub(super) mod outcome;
 pub(super) mod plan;
 pub(super) mod prediction;

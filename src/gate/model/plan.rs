@@ -7,6 +7,7 @@ use super::{
     batch::{self, ObjectImpact},
     data_effect::{DeletedBy, DeletedPvc, KeepingUse, LostSecret},
     git_way::{GitField, GitWay},
+    maintenance::MaintenanceChange,
     prediction::{Predicted, Prediction},
     stakes::Loss,
 };
@@ -15,7 +16,7 @@ use crate::{
     gate::{
         AffectedObject, AppPart, ImpactLevel, ImpactLine, Rules, Target, Tier,
         operation::{
-            AppOperation, Operation,
+            AppOperation, NodeOperation, Operation,
             guided::GuidedRequest,
             proxmox::terms::GuestTerms,
             spec::{Batch, Drift},
@@ -104,6 +105,10 @@ pub struct OperationPlan {
     pub(in crate::gate) typing: Typing,
     /// The pods that a drain evicts, one list per node.
     pub evicted: Vec<Vec<Target>>,
+    /// The maintenances that it starts or ends, by node.
+    pub(in crate::gate) maintenances: BTreeMap<Text, MaintenanceChange>,
+    /// For each VM that moves back, the `kubernetes.io/hostname` of its node.
+    pub(in crate::gate) destinations: BTreeMap<Key, Text>,
     /// The part that concerns Argo CD Applications.
     pub apps: AppPart,
     /// The API resources of the targets, where their kinds do not tell enough.
@@ -213,6 +218,8 @@ impl OperationPlan {
             may_recreate: false,
             typing: Typing::Effect,
             evicted: Vec::new(),
+            maintenances: BTreeMap::new(),
+            destinations: BTreeMap::new(),
             apps: AppPart::default(),
             resources: Vec::new(),
             self_heal_apps: BTreeMap::new(),
@@ -384,6 +391,10 @@ impl OperationPlan {
             .collect()
     }
 
+    pub(crate) fn starts_maintenance(&self) -> bool {
+        self.operation == Operation::Node(NodeOperation::Drain)
+    }
+
     /// Adds a line to its impact.
     pub(in crate::gate) fn add_impact(&mut self, level: ImpactLevel, text: impl Into<String>) {
         self.impact.push(ImpactLine::new(level, text));
@@ -494,7 +505,10 @@ impl OperationPlan {
         } else {
             Tier::Disrupt
         };
-        self.operation.can_be_routine()
+        // The glass was broken for the drain, and this only puts things back.
+        let ends_maintenance = self.operation == Operation::Node(NodeOperation::Uncordon)
+            && self.maintenances.len() == self.targets.len();
+        (self.operation.can_be_routine() || ends_maintenance)
             && self.tier <= highest
             && follows_git
             && !self.has_loss()

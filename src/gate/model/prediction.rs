@@ -77,6 +77,13 @@ pub(crate) enum Blocker {
     TerminatingPvc(Text),
 }
 
+impl Blocker {
+    /// Whether the pod could start on another node.
+    pub(in crate::gate) const fn is_about_room(&self) -> bool {
+        matches!(self, Self::Unschedulable(_))
+    }
+}
+
 impl fmt::Display for Blocker {
     /// Worded to follow "a new pod".
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -178,7 +178,11 @@ mod tests {
         let listed = Operation::ALL
             .iter()
             .filter(|operation| !operation.is_guided());
-        let listed = listed.chain(&[Operation::Guest(GuestOperation::Destroy)]);
+        let listed = listed.chain(&[
+            Operation::Guest(GuestOperation::Destroy),
+            // It is a form of the migration, and has its name.
+            Operation::Vm(VmOperation::MoveBack),
+        ]);
         assert_eq!(listed.count(), families.iter().sum::<usize>());
     }
 

@@ -168,7 +168,7 @@ impl Operation {
                 Self::Pod(_)
                     | Self::Workload(WorkloadOperation::Restart)
                     | Self::Job(JobOperation::Trigger)
-                    | Self::Vm(VmOperation::Restart | VmOperation::Unpause)
+                    | Self::Vm(VmOperation::Restart | VmOperation::Unpause | VmOperation::MoveBack)
                     | Self::Guest(
                         GuestOperation::Reboot
                             | GuestOperation::Resume

@@ -68,7 +68,9 @@ impl AlertIncidents {
         for linked in self.alerts.iter().flat_map(|alerts| &alerts.firing) {
             let joined = incidents.iter_mut().find(|incident| linked.is_in(incident));
             match (joined, linked.severity) {
-                (Some(incident), AlertSeverity::Critical) => incident.severity = Severity::Critical,
+                (Some(incident), AlertSeverity::Critical) if !incident.is_maintenance() => {
+                    incident.severity = Severity::Critical;
+                }
                 (Some(_), _) | (None, AlertSeverity::Info) => {}
                 (None, _) => alone.entry(linked.alert.name()).or_default().push(linked),
             }

@@ -5,9 +5,20 @@ use rustc_hash::FxHashMap;
 use super::topic::{Topic, is_symptom};
 use crate::{
     domain::{Alert, Key, Kind, Labels, Object, ObjectRef},
-    insight::incidents::Incident,
+    insight::{incidents::Incident, maintenance::Maintenance},
     inventory::Inventory,
 };
+
+/// The alerts of the usual rules that the absence of a node fires, and that do not name it.
+const OF_ABSENT_NODE: [&str; 7] = [
+    "KubeCPUOvercommit",
+    "KubeDaemonSetMisScheduled",
+    "KubeDaemonSetRolloutStuck",
+    "KubeMemoryOvercommit",
+    "KubeletDown",
+    "TargetDown",
+    "etcdMembersDown",
+];
 
 /// The diagnosed incidents by the objects that they involve.
 pub(super) struct IncidentIndex<'a> {
@@ -37,6 +48,17 @@ impl<'a> IncidentIndex<'a> {
             inventory,
             by_object,
         }
+    }
+
+    /// Returns the maintenance whose node is down, if an alert has come with that.
+    pub(super) fn of_absent_node(&self, alert: &Alert) -> Option<&'a Incident> {
+        if !OF_ABSENT_NODE.contains(&alert.name()) {
+            return None;
+        }
+        let mut all = Maintenance::all(self.inventory);
+        let maintenance = all.find(|own| own.down_since().is_some() && own.covers(alert.since))?;
+        let mut listed = self.by_object.get(&maintenance.node.reference())?.iter();
+        listed.find(|incident| incident.is_maintenance()).copied()
     }
 
     /// Returns the incident that explains an alert about `object`.

@@ -86,7 +86,8 @@ impl Alerts {
             let object = clusters.object_of(alert);
             let joined = object
                 .as_ref()
-                .and_then(|object| index.explaining(alert, object));
+                .and_then(|object| index.explaining(alert, object))
+                .or_else(|| index.of_absent_node(alert));
             let own = || {
                 let id = incident_id(alert.name());
                 if severity <= AlertSeverity::Info {

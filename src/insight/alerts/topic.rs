@@ -112,6 +112,7 @@ pub(super) fn is_symptom(topic: Option<Topic>, object: &ObjectRef, incident: &In
     };
     let is_host = matches!(&*object.kind, "Node" | "pve-node");
     match topic {
+        Topic::Down if is_host && incident.is_maintenance() => incident.root == *object,
         Topic::Down if is_host => is_about(
             topic_causes::HOST_DOWN,
             "ready offline silent kubelet runtime pressure",

@@ -12,7 +12,7 @@ use crate::{
 };
 
 /// Seconds that a node's network, its volumes and what a pod calls may take to return.
-const RETURN_SECONDS: i64 = 180;
+pub(crate) const RETURN_SECONDS: i64 = 180;
 /// Upper limit of the time that a pod's probes add to that, in seconds.
 const MAX_STARTUP_SECONDS: i64 = 1800;
 /// Seconds by which containers may start before their node is ready, or fail before it is missed.

@@ -5,11 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::{
-    Consequence, Incident, Severity, is_known_cause,
+    Consequence, Incident, Severity,
+    expected::Expected,
+    is_known_cause,
     provider::{self, Provider},
 };
 use crate::{
-    domain::{AppResource, CompactSort, Kind, Object, ObjectRef, Text},
+    domain::{AppResource, CompactSort, Kind, Object, ObjectRef, Text, Time},
     insight::{
         Level,
         diagnosis::{Cause, Diagnosis, Evidence, causes, confidence, same_unpack},
@@ -18,6 +20,7 @@ use crate::{
             pve_health::{self, HostFault},
             runs,
         },
+        maintenance::Maintenance,
         symptoms::Symptom,
     },
     inventory::Inventory,
@@ -35,6 +38,7 @@ pub(super) struct IncidentBuilder<'a> {
     failing: FxHashSet<ObjectRef>,
     /// Keyed by the place of the fix and the cause.
     groups: BTreeMap<(Place, Text), Group>,
+    maintenances: Vec<(Expected<'a>, Group)>,
 }
 
 /// Where a cause has to be fixed.
@@ -67,7 +71,37 @@ impl<'a> IncidentBuilder<'a> {
             inventory,
             failing: failing.collect(),
             groups: BTreeMap::new(),
+            maintenances: Vec::new(),
         }
+    }
+
+    /// Creates an incident for each maintenance.
+    pub(super) fn begin_maintenances(&mut self, now: Time) {
+        let inventory = self.inventory;
+        for maintenance in Maintenance::all(inventory) {
+            let group = Group::alone(Incident::of_maintenance(&maintenance, inventory));
+            let expected = Expected {
+                maintenance,
+                inventory,
+                now,
+            };
+            self.maintenances.push((expected, group));
+        }
+    }
+
+    /// Adds a symptom to the maintenance that was expected to cause it. Returns whether there is one.
+    pub(super) fn add_if_expected(
+        &mut self,
+        symptom: &Symptom,
+        diagnosis: Option<&Diagnosis>,
+    ) -> bool {
+        let mut all = self.maintenances.iter_mut();
+        let Some((_, group)) = all.find(|(expected, _)| expected.includes(symptom, diagnosis))
+        else {
+            return false;
+        };
+        group.affected.push(symptom.object.clone());
+        true
     }
 
     /// Creates an incident for a symptom whose cause is unknown.
@@ -88,13 +122,7 @@ impl<'a> IncidentBuilder<'a> {
         };
         self.groups
             .entry((Place::Object(object.clone()), cause))
-            .or_insert(Group {
-                incident,
-                affected: Vec::new(),
-                site: object.clone(),
-                suspects: Vec::new(),
-                leads_to: Vec::new(),
-            });
+            .or_insert(Group::alone(incident));
     }
 
     /// Adds a symptom to the incident of the root cause that its diagnosis found.
@@ -202,6 +230,8 @@ impl<'a> IncidentBuilder<'a> {
             let by_rank = rank(&b.incident).total_cmp(&rank(&a.incident));
             by_rank.then(is_service(a).cmp(&is_service(b)))
         });
+        let maintenances = self.maintenances.into_iter();
+        groups.splice(0..0, maintenances.map(|(_, group)| group));
         let mut merged: Vec<Group> = Vec::new();
         let mut explained: FxHashMap<ObjectRef, usize> = FxHashMap::default();
         let mut by_site: FxHashMap<ObjectRef, usize> = FxHashMap::default();
@@ -257,6 +287,7 @@ impl<'a> IncidentBuilder<'a> {
                 let at = *by_whole.get(whole)?;
                 is_same_failure(whole, incident, &merged[at].incident).then_some(at)
             });
+            let parent = parent.filter(|at| group.may_join(&merged[*at].incident));
             let at = match parent {
                 Some(at) => {
                     let parent = &mut merged[at];
@@ -434,9 +465,34 @@ fn only_quotes(incident: &Incident) -> bool {
 }
 
 impl Group {
+    fn alone(incident: Incident) -> Self {
+        Self {
+            site: incident.root.clone(),
+            incident,
+            affected: Vec::new(),
+            suspects: Vec::new(),
+            leads_to: Vec::new(),
+        }
+    }
+
+    /// A maintenance takes only what merely reports its pods, or cannot reach them. It must hide no fault.
+    fn may_join(&self, other: &Incident) -> bool {
+        let incident = &self.incident;
+        let is_failing_itself = |object: &ObjectRef| {
+            let kinds = [Kind::Pod, Kind::Node, Kind::Claim, Kind::Volume];
+            kinds.iter().any(|kind| object.kind == kind.as_str())
+        };
+        let mut objects = self.affected.iter().chain([&incident.root]);
+        let only_reports = only_quotes(incident) && !objects.any(is_failing_itself);
+        !incident.is_maintenance()
+            && (!other.is_maintenance()
+                || only_reports
+                || incident.cause == causes::DEPENDENCY_REFUSED)
+    }
+
     fn finish(self) -> Incident {
         let mut incident = self.incident;
-        if incident.cause == causes::NODE_RETURNED {
+        if incident.cause == causes::NODE_RETURNED || incident.is_maintenance() {
             incident.severity = Severity::Warning;
         }
         let mut seen = BTreeSet::from([incident.root.clone()]);

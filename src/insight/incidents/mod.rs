@@ -3,6 +3,7 @@
 mod cache;
 mod candidates;
 mod coverage;
+mod expected;
 mod grouping;
 pub(crate) mod life;
 mod pacing;
@@ -23,4 +24,4 @@ pub use scan::{incident_of, survey, survey_with};
 #[cfg(test)]
 pub(crate) use tests::reconcile;
 pub use types::{Consequence, Incident, Severity};
-pub(crate) use types::{is_known_cause, says_why};
+pub(crate) use types::{is_bare_cordon, is_known_cause, says_why};

@@ -138,8 +138,12 @@ impl Cache {
             input.inventory,
             examined.iter().map(|(_, symptom)| &symptom.object),
         );
+        builder.begin_maintenances(input.now);
         for (found, mut symptom) in examined {
+            let diagnosis = found.as_deref().map(|found| &**found);
+            let is_expected = builder.add_if_expected(&symptom, diagnosis);
             match &found {
+                _ if is_expected => {}
                 None if !self.knows(&symptom.object) => {
                     out.undiagnosed += 1;
                     // A warning often turns out to be a normal start.

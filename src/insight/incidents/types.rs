@@ -101,6 +101,11 @@ impl Incident {
     }
 }
 
+/// Whether an incident's ID is that of a cordon which keeps no pod waiting. It has no cause, only its symptom.
+pub(crate) fn is_bare_cordon(id: &str) -> bool {
+    id.starts_with("node/") && id.ends_with(":cordoned")
+}
+
 /// Whether an id names a cause, rather than standing in for an unknown one.
 pub(crate) fn is_known_cause(id: &str) -> bool {
     !matches!(

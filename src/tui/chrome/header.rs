@@ -11,6 +11,7 @@ use ratatui::{
 
 use crate::{
     domain::{App as Application, Freshness, Health, Kind, SyncStatus, Time, counted},
+    insight::maintenance::Maintenance,
     inventory::{MonitoringServer, SourceId, SourceState, SourceStatus},
     text::{age, fit, width as cells},
     tui::{
@@ -267,6 +268,9 @@ fn incident_counts(app: &App, long: bool) -> Vec<Part> {
             warnings.to_string()
         };
         parts.push((format!("▲ {text}"), theme.warning()));
+    }
+    if Maintenance::all(&app.inventory).next().is_some() {
+        parts.push(("◌ maintenance".to_owned(), theme.accent()));
     }
     let snoozed = app.incidents.snoozed(app.now).count();
     parts.extend((snoozed > 0).then(|| (format!("z {snoozed} snoozed"), theme.dim())));

@@ -1,8 +1,10 @@
-//! What is paused or cordoned, and the key that puts it back.
+//! What is paused, cordoned or in maintenance, and the key that puts it back.
 
+use super::maintenance::{label, offers};
 use crate::{
     domain::ObjectRef,
-    gate::operation::{AppOperation, NodeOperation, Operation},
+    gate::operation::{AppOperation, NodeOperation, Operation, VmOperation},
+    insight::maintenance::Maintenance,
     text::age,
     tui::{
         app::App,
@@ -14,10 +16,29 @@ use crate::{
 pub(crate) struct Paused {
     pub object: ObjectRef,
     pub text: String,
-    restore: Operation,
+    restore: ActionRequest,
 }
 
+/// Returns the maintenances, the VMs that can move back after one, and then the [`settings`].
 pub(crate) fn all(app: &App) -> Vec<Paused> {
+    let maintenances = Maintenance::all(&app.inventory).map(|Maintenance { node, .. }| Paused {
+        object: node.reference(),
+        text: format!("{} is in maintenance", label(app, node)),
+        restore: ActionRequest::new(
+            Operation::Node(NodeOperation::Uncordon),
+            vec![node.reference()],
+        ),
+    });
+    let offers = offers(app).into_iter().map(|(node, vms)| Paused {
+        object: node.reference(),
+        text: format!("VMs have left {}", label(app, node)),
+        restore: ActionRequest::new(Operation::Vm(VmOperation::MoveBack), vms),
+    });
+    maintenances.chain(offers).chain(settings(app)).collect()
+}
+
+/// Returns the Applications whose auto-sync is paused, and the nodes that are merely cordoned.
+pub(crate) fn settings(app: &App) -> Vec<Paused> {
     let paused = |object: ObjectRef, text: String, restore| {
         let changed = app
             .actions
@@ -25,9 +46,9 @@ pub(crate) fn all(app: &App) -> Vec<Paused> {
             .rfind(|action| action.object == object)
             .map(|action| format!(", last changed here {} ago", age(Some(action.at), app.now)));
         Paused {
+            restore: ActionRequest::new(restore, vec![object.clone()]),
             object,
             text: text + &changed.unwrap_or_default(),
-            restore,
         }
     };
     let apps = app
@@ -43,6 +64,10 @@ pub(crate) fn all(app: &App) -> Vec<Paused> {
         )
     });
     let nodes = app.derived.totals.nodes.iter().filter(|node| node.cordoned);
+    let nodes = nodes.filter(|totals| {
+        let node = app.inventory.nodes.find("", &totals.node);
+        node.is_some_and(|node| node.unschedulable && Maintenance::of(node).is_none())
+    });
     let nodes = nodes.map(|node| {
         paused(
             ObjectRef::new("Node", "", &node.node),
@@ -60,9 +85,7 @@ pub(crate) fn restore(app: &mut App) {
         .into_iter()
         .min_by_key(|paused| Some(&paused.object) != selected.as_ref())
     {
-        Some(paused) => {
-            request_action(app, ActionRequest::new(paused.restore, vec![paused.object]))
-        }
+        Some(paused) => request_action(app, paused.restore),
         None => app.notify("nothing is paused or cordoned"),
     }
 }

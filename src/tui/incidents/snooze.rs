@@ -68,6 +68,9 @@ pub(crate) fn toggle(app: &mut App) {
     if incident.cause == causes::DATA_LOST {
         return acknowledge(app, &incident.root.key);
     }
+    if incident.is_maintenance() {
+        return app.notify("a maintenance does not ring, so it needs no snooze");
+    }
     tracker::on_opened(app, &incident.subject);
     let Some(episode) = app.incidents.episode(&incident).cloned() else {
         return app.notify("the incident is still being diagnosed");

@@ -8,6 +8,7 @@ use crate::{
             Incident, Scan,
             life::{Bell, Ending, Episode, IncidentLog, MorningLine, lasting, morning},
         },
+        maintenance::Maintenance,
         repair::FixCommit,
     },
     tui::{app::App, channel::Job},
@@ -159,6 +160,11 @@ fn is_reading(app: &App) -> bool {
     !app.inventory.has_cluster() || matches!(pods, Freshness::Live(_) | Freshness::Partial(..))
 }
 
+/// Whether the only API server runs on a node that is in maintenance.
+fn expects_outage(app: &App) -> bool {
+    Maintenance::all(&app.inventory).any(|own| own.has_only_api_server(&app.inventory))
+}
+
 pub(crate) fn on_tick(app: &mut App) {
     let is_reading = is_reading(app);
     let now = app.now;
@@ -167,6 +173,7 @@ pub(crate) fn on_tick(app: &mut App) {
         pods,
         Freshness::Stale { .. } | Freshness::Unreachable { .. }
     );
+    let is_cut_off = is_cut_off && !expects_outage(app);
     let is_live = app.is_live();
     let tracker = &mut app.incidents;
     let last_tick = tracker.ticked.replace(now);
@@ -268,6 +275,10 @@ fn conclude(app: &mut App) -> bool {
     let news = ended.iter().filter(|episode| episode.ended >= visit);
     if let Some(notice) = and_more(&Vec::from_iter(news.map(describe))) {
         app.notify(notice);
+    }
+    // What has not started in time was left out of the last scan.
+    if ended.iter().any(Episode::is_maintenance) {
+        app.scans.expire();
     }
     !ended.is_empty()
 }

@@ -264,7 +264,7 @@ pub(super) const BINDINGS: &[Binding] = &[
         KeyScope::Lists,
         "restore",
         &["R"],
-        "resume auto-sync, uncordon",
+        "end a pause or maintenance",
     ),
     entry(
         Act::Pull,

@@ -7,14 +7,14 @@ use super::{
     elsewhere::Elsewhere,
     expiry,
     format::{GAP, INDENT, hanging, spread},
-    past, pushes,
+    maintenance, past, pushes,
 };
 use crate::{
     domain::{self, Freshness, Kind, ObjectRef, Time},
     insight::{
         capacity::Level,
         diagnosis::{MAX_SAMPLED_PODS, is_large},
-        incidents::{Incident, Scan, Severity},
+        incidents::{Incident, Scan, Severity, is_bare_cordon},
         stage_line,
         symptoms::Symptom,
     },
@@ -51,6 +51,7 @@ pub(super) fn pane(app: &App, width: u16, limit: usize, free_rows: usize) -> Pan
     }
     // A long list must not hide what the user has left paused.
     lines.splice(0..0, past::paused(app, width));
+    lines.splice(0..0, maintenance::lines(app, width));
     if count <= limit {
         lines.extend(past::lines(app, width));
     }
@@ -108,7 +109,7 @@ pub(in crate::tui) fn backlog(app: &App) -> Option<String> {
     })
 }
 
-/// Returns the incidents in the selected namespace, without the snoozed ones.
+/// Returns the incidents in the selected namespace, without the snoozed ones and the maintenances.
 pub(in crate::tui) fn incidents<'a>(
     app: &'a App,
     survey: &'a Scan,
@@ -128,7 +129,9 @@ fn incidents_in<'a>(
         .map(|episode| &*episode.id)
         .collect();
     all.filter(move |incident| {
-        concerns(incident, &app.inventory, namespace) && !snoozed.contains(&&*incident.id)
+        !incident.is_maintenance()
+            && concerns(incident, &app.inventory, namespace)
+            && !snoozed.contains(&&*incident.id)
     })
 }
 
@@ -283,7 +286,9 @@ fn incident_lines(
             (width, max_lines),
         )
     };
+    // A cordon has a row of its own, with the key that ends it.
     let mut blocks: Vec<Block<'_>> = incidents(app, survey)
+        .filter(|incident| !is_bare_cordon(&incident.id))
         .take(limit)
         .map(|incident| Block {
             incident,

@@ -9,6 +9,7 @@ mod format;
 mod incidents;
 mod keeping;
 mod layout;
+mod maintenance;
 mod nodes;
 mod past;
 mod proxmox;

@@ -42,7 +42,7 @@ pub(super) fn paused(app: &App, width: usize) -> Vec<PaneLine> {
             change.object,
         )
     };
-    paused::all(app).into_iter().map(line).collect()
+    paused::settings(app).into_iter().map(line).collect()
 }
 
 pub(super) fn lines(app: &App, width: usize) -> Vec<PaneLine> {

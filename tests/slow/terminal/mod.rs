@@ -41,6 +41,7 @@ mod journal;
 mod keep;
 mod logs;
 mod lost_volumes;
+mod maintenance;
 mod matrix;
 mod memory;
 mod new;

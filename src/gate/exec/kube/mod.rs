@@ -8,6 +8,7 @@ pub(in crate::gate) mod apply_dry_run;
 mod blockers;
 pub(in crate::gate) mod drain;
 pub(in crate::gate) mod follow;
+mod maintenance;
 pub(in crate::gate) mod object;
 pub(in crate::gate) mod readiness;
 pub(in crate::gate) mod replacement;

@@ -13,7 +13,7 @@ use crate::{
     gate::{
         DryRun, KubeWriter, OperationPlan, Target,
         exec::response::Response,
-        model::{api_resource::ApiResource, outcome::WaitResult},
+        model::{api_resource::ApiResource, maintenance::MaintenanceChange, outcome::WaitResult},
     },
 };
 
@@ -25,6 +25,10 @@ pub(in crate::gate) struct PlannedObject {
     pub resource: Option<ApiResource>,
     /// The pods that a drain evicts from it.
     pub evicted: Vec<Target>,
+    /// The maintenance that its change starts or ends.
+    pub maintenance: Option<MaintenanceChange>,
+    /// The `kubernetes.io/hostname` of the node that it migrates to, if that is chosen.
+    pub destination: Option<Text>,
     /// The Argo CD instance through whose API it was read; may be empty.
     pub argocd_instance: Text,
     pub runs_as_typed: bool,
@@ -39,6 +43,8 @@ impl PlannedObject {
             target: target.clone(),
             resource: plan.resource_of(target).cloned(),
             evicted: plan.evicted.get(index).cloned().unwrap_or_default(),
+            maintenance: plan.maintenances.get(&target.object.key.name).cloned(),
+            destination: plan.destinations.get(&target.object.key).cloned(),
             argocd_instance: plan.apps.instance.clone(),
             runs_as_typed: plan.runs_as_typed,
             self_heal_app: plan.self_heal_apps.get(&target.object).cloned(),

@@ -323,6 +323,11 @@ impl<'a> Session<'a> {
         Some((journal, &intent.context))
     }
 
+    /// The user's reason for the confirmed change. It is empty for a dry run.
+    pub(in crate::gate) fn reason(&self) -> &str {
+        self.confirmed.map_or("", |(_, intent)| &intent.reason)
+    }
+
     /// The address of the API server.
     pub(in crate::gate) fn server(&self) -> &str {
         &self.writer.server

@@ -5,9 +5,9 @@ use serde_json::json;
 
 use super::{CommandWords, KubeOperation};
 use crate::{
-    domain::{Node, Object},
+    domain::{Node, Object, Time},
     gate::{
-        DryRun, ImpactLevel, OperationPlan, Target, Tier,
+        DryRun, ImpactLevel, OperationPlan, Tier,
         exec::kube::{
             drain::evict_pods,
             object::ObjectSession,
@@ -67,7 +67,7 @@ impl NodeOperation {
                 kinds: &["Node"],
                 stakes: Stakes::risks(
                     "every evicted pod loses what it has in memory",
-                    "uncordon it: waiting pods start again, evicted pods do not move back",
+                    "uncordon it: waiting pods start again, and VMs can be moved back",
                 ),
                 drift: UNSCHEDULABLE,
             },
@@ -83,13 +83,18 @@ impl NodeOperation {
     }
 
     /// Only the UID is a precondition, because the kubelet keeps changing the `resourceVersion`.
-    fn request(self, node: &Target) -> KubeCall {
+    fn request(self, object: ObjectSession<'_>) -> KubeCall {
+        let node = object.target();
         let spec = match self {
             Self::Cordon | Self::Drain => json!({"unschedulable": true}),
             Self::Uncordon => json!({"unschedulable": null}),
         };
         let path = request::path(&node.object, "").unwrap_or_default();
-        let patch = json!({"metadata": {"uid": node.uid}, "spec": spec});
+        let mut patch = json!({"metadata": {"uid": node.uid}, "spec": spec});
+        if let Some(change) = &object.planned.maintenance {
+            let reason = object.session.reason();
+            patch["metadata"]["annotations"] = change.annotations(reason, Time::now());
+        }
         KubeCall::patch(path, MERGE_PATCH, patch)
     }
 }
@@ -125,9 +130,10 @@ impl KubeOperation for NodeOperation {
                 "no new pod is scheduled here; running pods stay",
             ),
             Self::Uncordon => {
-                plan.add_impact(ImpactLevel::Plain, "new pods can be scheduled here again")
+                impact::maintenance::end(plan, cx, node);
+                plan.add_impact(ImpactLevel::Plain, "new pods can be scheduled here again");
             }
-            Self::Drain => impact::node::of_drain(plan, cx, node.meta.name()),
+            Self::Drain => impact::node::of_drain(plan, cx, node),
         }
         impact::node::of_free_capacity(plan, cx, *self);
     }
@@ -144,12 +150,12 @@ impl KubeOperation for NodeOperation {
     }
 
     fn check<'a>(&'a self, node: ObjectSession<'a>) -> BoxFuture<'a, Result<(), DryRun>> {
-        Box::pin(async move { node.check(&self.request(node.target())).await })
+        Box::pin(async move { node.check(&self.request(node)).await })
     }
 
     fn run<'a>(&'a self, node: ObjectSession<'a>) -> BoxFuture<'a, Result<String, WaitResult>> {
         Box::pin(async move {
-            node.send(&self.request(node.target())).await?;
+            node.send(&self.request(node)).await?;
             let unschedulable = |value| Setting::Flag("unschedulable", value);
             match self {
                 Self::Cordon => node.verify_setting(unschedulable(true)).await,

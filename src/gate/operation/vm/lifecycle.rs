@@ -32,13 +32,17 @@ use crate::{
         },
         planner::impact::{self, context::ImpactContext},
     },
-    insight::vm_fate::{VmRequest, VmState, stops_by_halting},
+    insight::{
+        maintenance::former_node,
+        vm_fate::{VmRequest, VmState, stops_by_halting},
+    },
     inventory::Inventory,
 };
 
 /// The longest wait for a VM's new status.
 const TIMEOUT: Duration = Duration::from_secs(180);
 const MIGRATION_TIMEOUT: Duration = Duration::from_secs(900);
+const NODE_SELECTOR: &str = "addedNodeSelector";
 const RUN_STRATEGY: Drift = Drift::Field("the run strategy", &["spec", "runStrategy"]);
 
 /// An operation on a KubeVirt VM.
@@ -57,6 +61,8 @@ pub enum VmOperation {
     Unpause,
     /// Moves it to another node while it runs.
     Migrate,
+    /// Migrates it to the node that it left for a maintenance.
+    MoveBack,
 }
 
 impl VmOperation {
@@ -105,6 +111,10 @@ impl VmOperation {
                 stakes: Stakes::deletes_nothing("pause it again"),
                 drift: Drift::None,
             },
+            Self::MoveBack => Spec {
+                title: "move {} back",
+                ..Self::Migrate.spec()
+            },
             Self::Migrate => Spec {
                 name: "machine.migrate",
                 title: "migrate {}",
@@ -145,7 +155,7 @@ impl VmOperation {
             Self::Restart => VmRequest::Restart,
             Self::Pause => VmRequest::Pause,
             Self::Unpause => VmRequest::Unpause,
-            Self::Migrate => VmRequest::Migrate,
+            Self::Migrate | Self::MoveBack => VmRequest::Migrate,
         }
     }
 
@@ -172,7 +182,9 @@ impl VmOperation {
             Self::Restart => subresource(target, VM, "restart"),
             Self::Pause => subresource(target, VMI, "pause"),
             Self::Unpause => subresource(target, VMI, "unpause"),
-            Self::Migrate => request::create(Kind::Migration, target, migration(target)),
+            Self::Migrate | Self::MoveBack => {
+                request::create(Kind::Migration, target, migration(vm))
+            }
         };
         Ok((None, call))
     }
@@ -192,7 +204,7 @@ impl VmOperation {
             Self::Stop => (vm.follow_setting(Setting::VmRuns(false)), Some("Stopped")),
             Self::Pause => (vm.follow(), Some("Paused")),
             Self::Unpause => (vm.follow(), Some("Running")),
-            Self::Migrate => return wait_for_migration(vm, response).await,
+            Self::Migrate | Self::MoveBack => return wait_for_migration(vm, response).await,
         };
         let progress = |live: LiveObject| async move {
             match status {
@@ -252,6 +264,7 @@ impl KubeOperation for VmOperation {
             Self::Pause => "pause".into(),
             Self::Unpause => "unpause".into(),
             Self::Migrate => "migrate".into(),
+            Self::MoveBack => "move back".into(),
         }
     }
 
@@ -264,7 +277,7 @@ impl KubeOperation for VmOperation {
             Self::Restart => format!("virtctl restart {place}"),
             Self::Pause => format!("virtctl pause {kind} {place}"),
             Self::Unpause => format!("virtctl unpause {kind} {place}"),
-            Self::Migrate => format!("virtctl migrate {place}"),
+            Self::Migrate | Self::MoveBack => format!("virtctl migrate {place}"),
         }
     }
 
@@ -276,6 +289,13 @@ impl KubeOperation for VmOperation {
     }
 
     fn refusal(&self, inventory: &Inventory, object: &Object) -> Option<Refusal> {
+        if *self == Self::MoveBack {
+            let vmi = inventory.vmis.get(&object.meta().key);
+            if vmi.and_then(|vmi| former_node(inventory, vmi)).is_none() {
+                let text = "move back: it is back, or its former node takes no pods".into();
+                return Some(Refusal::Wrong(object.reference(), text));
+            }
+        }
         let reason = state(object, Some(inventory))?.refusal(self.vm_request())?;
         let text = format!("{}: {reason}", self.label());
         Some(Refusal::Wrong(object.reference(), text))
@@ -293,6 +313,9 @@ impl KubeOperation for VmOperation {
             if let Some(withdrawal) = &withdrawal {
                 vm.check(withdrawal).await?;
             }
+            if *self == Self::MoveBack {
+                return check_destination(vm, &call).await;
+            }
             vm.check(&call).await
         })
     }
@@ -301,7 +324,7 @@ impl KubeOperation for VmOperation {
         Box::pin(async move {
             let (withdrawal, call) = self.request(vm).await.map_err(not_sent)?;
             let previous = match self {
-                Self::Pause | Self::Migrate => None,
+                Self::Pause | Self::Migrate | Self::MoveBack => None,
                 _ => vm.client().read_vmi(&vm.target().object.key).await,
             };
             let response = match &withdrawal {
@@ -340,14 +363,28 @@ fn subresource(target: &Target, plural: &str, subresource: &str) -> KubeCall {
 }
 
 /// A live migration of a VM.
-fn migration(target: &Target) -> Value {
-    let key = &target.object.key;
+fn migration(vm: ObjectSession<'_>) -> Value {
+    let key = &vm.target().object.key;
+    let mut spec = json!({"vmiName": &*key.name});
+    if let Some(hostname) = &vm.planned.destination {
+        spec[NODE_SELECTOR] = json!({impact::vm::HOSTNAME: hostname});
+    }
     json!({
         "apiVersion": "kubevirt.io/v1",
         "kind": "VirtualMachineInstanceMigration",
         "metadata": {"generateName": format!("{}-", key.name), "namespace": &*key.namespace},
-        "spec": {"vmiName": &*key.name},
+        "spec": spec,
     })
+}
+
+/// Refuses a migration whose node the server drops, as it does with any field that it does not know.
+async fn check_destination(vm: ObjectSession<'_>, call: &KubeCall) -> Result<(), DryRun> {
+    if vm.session.try_out(call).await?["spec"][NODE_SELECTOR].is_null() {
+        let text =
+            "KubeVirt before 1.6 cannot choose the node: migrate the VM, and the scheduler does";
+        return Err(DryRun::Refused(text.into()));
+    }
+    Ok(())
 }
 
 async fn send_after_withdrawal(

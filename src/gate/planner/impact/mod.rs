@@ -3,6 +3,7 @@
 pub(in crate::gate) mod argocd;
 mod autoscaler;
 mod backup;
+mod budgets;
 pub(in crate::gate) mod cascade;
 pub(in crate::gate) mod context;
 mod copy;
@@ -13,6 +14,7 @@ mod format;
 pub(in crate::gate) mod gitops;
 pub(in crate::gate) mod kept;
 pub(super) mod last_copy;
+pub(in crate::gate) mod maintenance;
 pub(in crate::gate) mod node;
 mod operators;
 pub(in crate::gate) mod ownership;

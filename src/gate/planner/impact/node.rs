@@ -1,14 +1,10 @@
 //! Impact of cordoning, uncordoning and draining a node.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::sync::Arc;
 
-use super::{
-    context::{ImpactContext, budgets},
-    format::cores,
-    placement, stopping, vm,
-};
+use super::{budgets, context::ImpactContext, format::cores, maintenance, placement, stopping, vm};
 use crate::{
-    domain::{CompactSort, Kind, Object, Pod, Quantity, Text, counted},
+    domain::{CompactSort, Kind, Node, Object, Pod, Quantity, counted},
     gate::{
         ImpactLevel, ImpactLine, OperationPlan, Target,
         model::{
@@ -121,7 +117,8 @@ fn running_on<'a>(cx: &ImpactContext<'a>, node: &'a str) -> impl Iterator<Item =
 }
 
 /// Adds every evicted pod and what happens to it.
-pub(in crate::gate) fn of_drain(plan: &mut OperationPlan, cx: &ImpactContext<'_>, name: &Text) {
+pub(in crate::gate) fn of_drain(plan: &mut OperationPlan, cx: &ImpactContext<'_>, node: &Node) {
+    let name = node.meta.name();
     let (staying, evicted): (Vec<Arc<Pod>>, Vec<Arc<Pod>>) = running_on(cx, name)
         .cloned()
         .partition(|pod| pod.stays_with_node());
@@ -148,7 +145,7 @@ pub(in crate::gate) fn of_drain(plan: &mut OperationPlan, cx: &ImpactContext<'_>
             ),
         )
         .with_brief(format!(
-            "this evicts {}, and cordons the node",
+            "this evicts {}, cordons the node and starts a maintenance",
             counted(evicted.len(), "pod")
         )),
     );
@@ -215,7 +212,11 @@ pub(in crate::gate) fn of_drain(plan: &mut OperationPlan, cx: &ImpactContext<'_>
     // the pods that need attention come first
     plan.affected
         .compact_sort_by_key(|fate| std::cmp::Reverse(fate.level));
-    of_budgets(plan, cx, &evicted);
+    if plan.targets.len() == cx.targets.len() {
+        of_all_nodes(plan, cx, &forecast);
+    }
+    of_unready(plan, &evicted);
+    maintenance::start(plan, cx, node, evicted.len(), &forecast);
     placement::of_forecast(plan, &forecast);
     if !forecast.loss.moves.is_empty() {
         placement::of_limits(plan);
@@ -278,45 +279,17 @@ fn pod_impact(
     lines
 }
 
-/// PDBs that delay or block the evictions.
-fn of_budgets(plan: &mut OperationPlan, cx: &ImpactContext<'_>, pods: &[Arc<Pod>]) {
-    cx.require_kind(plan, Kind::DisruptionBudget, "PDBs");
-    let mut pods_by_pdb: BTreeMap<String, (i32, Vec<&str>)> = BTreeMap::new();
-    for pod in pods {
-        for budget in budgets(cx, pod.meta.namespace(), &pod.meta.labels) {
-            let (_, names) = pods_by_pdb
-                .entry(budget.meta.key.to_string())
-                .or_insert((budget.allowed, Vec::new()));
-            names.push(&pod.meta.key.name);
-        }
-    }
-    for (budget, (allowed, names)) in pods_by_pdb {
-        let here = names.len();
-        if allowed < 1 {
-            plan.impact.push(
-                ImpactLine::new(
-                    ImpactLevel::Caution,
-                    format!(
-                        "PDB {budget} allows no disruption now and blocks the eviction of {}",
-                        names.join(", ")
-                    ),
-                )
-                .listed(
-                    "these PDBs allow no disruption now, and block the drain",
-                    &budget,
-                ),
-            );
-        } else if usize::try_from(allowed).is_ok_and(|allowed| allowed < here) {
-            plan.add_detail(format!(
-                "PDB {budget} allows {allowed} of its {here} pods here to be evicted at a time"
-            ));
-        }
-    }
-    let unready = pods.iter().filter(|pod| !pod.is_ready()).count();
-    if unready > 0 {
-        plan.add_detail(match unready {
-            1 => "1 evicted pod is already not ready".into(),
-            pods => format!("{pods} evicted pods are already not ready"),
-        });
+/// Adds what concerns the pods of all nodes together. It needs the predictions for each of them.
+fn of_all_nodes(plan: &mut OperationPlan, cx: &ImpactContext<'_>, forecast: &Forecast) {
+    let pods = cx.targets.iter().flat_map(|key| running_on(cx, &key.name));
+    let pods = pods.filter(|pod| !pod.stays_with_node()).map(|pod| &**pod);
+    budgets::of_drain(plan, cx, &Vec::from_iter(pods), forecast);
+}
+
+fn of_unready(plan: &mut OperationPlan, pods: &[Arc<Pod>]) {
+    match pods.iter().filter(|pod| !pod.is_ready()).count() {
+        0 => {}
+        1 => plan.add_detail("1 evicted pod is already not ready"),
+        pods => plan.add_detail(format!("{pods} evicted pods are already not ready")),
     }
 }

@@ -136,6 +136,9 @@ impl OperationPlan {
                 kinds.extend(VMS.map(Kind::as_str));
             }
         }
+        if self.operation == Operation::Node(NodeOperation::Drain) {
+            kinds.push(Kind::DisruptionBudget.as_str());
+        }
         // a selector may match other objects by now
         if self.selects_again() {
             kinds.extend(

@@ -36,10 +36,11 @@ pub(crate) use render::ASK;
 pub(super) use render::distinct;
 
 /// Causes that are reported even without a fault, because the state may be intentional.
-const INTENTIONAL: [&str; 3] = [
+const INTENTIONAL: [&str; 4] = [
     causes::WAIT_FOR_FIRST_CONSUMER,
     causes::UNBOUND_PVC,
     causes::NODE_CORDONED,
+    causes::NODE_MAINTENANCE,
 ];
 
 /// Returns the findings that hold, the most likely first.

@@ -126,7 +126,7 @@ fn leads_for(cx: &Context<'_>, finding: &Finding) -> Vec<Lead> {
         "Node"
             if !matches!(
                 &*finding.cause,
-                causes::NODE_CORDONED | causes::NODE_RETURNED
+                causes::NODE_CORDONED | causes::NODE_MAINTENANCE | causes::NODE_RETURNED
             ) =>
         {
             let failing = inventory.nodes.get(key).into_iter();

@@ -259,6 +259,9 @@ impl IncidentLog {
     }
 
     fn note_return(&mut self, back: &Return<'_>) {
+        if self.note_planned_reboots(back.node, back.period[0], back.restarts.unsigned_abs()) {
+            return;
+        }
         let at = self
             .episodes
             .iter()

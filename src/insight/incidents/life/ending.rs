@@ -23,6 +23,7 @@ use crate::{
             status::{self, Status},
         },
         incidents::Scan,
+        maintenance::{Record, vms_to_move_back},
         timeline::TimedChange,
         upgrades::node_update,
         volumes::{
@@ -113,6 +114,9 @@ fn is_current(pod: &Pod) -> bool {
 
 impl Judge<'_> {
     fn verdict(&self) -> Verdict {
+        if self.episode.is_maintenance() {
+            return self.maintenance();
+        }
         if !self.episode.nodes.is_empty() {
             return self.nodes();
         }
@@ -136,6 +140,27 @@ impl Judge<'_> {
                 }
             }
             _ => verdict,
+        }
+    }
+
+    fn maintenance(&self) -> Verdict {
+        let Some(node) = self.episode.node(self.inventory) else {
+            return Verdict::removed("the node was deleted");
+        };
+        if node.unschedulable {
+            return Verdict::unconfirmed("the node was cordoned again");
+        }
+        let aftermath = self.episode.aftermath(node, self.inventory, self.now);
+        let record = Record::of(node).unwrap_or_default();
+        // The other nodes are crowded until then.
+        if aftermath.has_time && !vms_to_move_back(self.inventory, node, &record).is_empty() {
+            Verdict::waits("its VMs are not back")
+        } else if aftermath.is_working {
+            Verdict::ends(Ending::Repaired, aftermath.text, record.ended)
+        } else if aftermath.has_time {
+            Verdict::Waits(aftermath.text)
+        } else {
+            Verdict::unconfirmed(aftermath.text)
         }
     }
 

@@ -145,7 +145,7 @@ pub(crate) struct Episode {
     /// When the user acknowledged its loss.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub acknowledged: Option<Time>,
-    /// The number of its crashes or failed Jobs that were counted.
+    /// The number of its crashes, failed Jobs or reboots that were counted.
     #[serde(default)]
     pub(super) count: u32,
     /// The seconds for which its containers must run to show that they no longer crash.
@@ -256,7 +256,7 @@ impl Episode {
         let blocked = blocked.filter(|object| !matches!(&*object.kind, "Pod" | "Job"));
         let urgency = Urgency::of(incident, &at_risk, inventory);
         let nodes = nodes_down(incident, inventory);
-        Self {
+        let mut episode = Self {
             id: stored_text(&incident.id),
             objects: [&incident.root, &incident.subject]
                 .map(|object| parts(&lasting(inventory, object))),
@@ -268,7 +268,7 @@ impl Episode {
             seen: now,
             volumes: volumes.collect(),
             kept: kept_volumes(incident, inventory),
-            proof: if nodes.is_empty() {
+            proof: if nodes.is_empty() && !incident.is_maintenance() {
                 proof(incident, inventory)
             } else {
                 0
@@ -282,7 +282,11 @@ impl Episode {
                 ..Tracking::default()
             },
             ..Self::default()
+        };
+        if episode.is_maintenance() {
+            episode.describe_maintenance(incident, inventory);
         }
+        episode
     }
 
     /// Notes the commits that Git shows. The title leaves them out, because it may outlast them.
@@ -341,9 +345,11 @@ impl Episode {
     }
 
     /// Whether one may continue the other: reading a log can move an incident to its root cause. The
-    /// absence of a node continues only that of the same node.
+    /// absence of a node continues only that of the same node, and a maintenance only itself.
     pub(crate) fn is_related(&self, other: &Self) -> bool {
-        if self.nodes.is_empty() && other.nodes.is_empty() {
+        if self.is_maintenance() || other.is_maintenance() {
+            self.is_like(other)
+        } else if self.nodes.is_empty() && other.nodes.is_empty() {
             self.objects.iter().any(|own| other.objects.contains(own))
         } else {
             self.nodes.iter().any(|own| other.nodes.contains(own))
@@ -442,6 +448,7 @@ impl Episode {
             .iter()
             .any(|verb| self.title.ends_with(verb));
         let times = match self.count {
+            _ if self.is_maintenance() => return self.title.clone(),
             0 => return self.title.clone(),
             1 => "once".to_owned(),
             count => format!("{count} times"),
@@ -456,6 +463,7 @@ impl Episode {
     /// Returns the word for how it has ended.
     pub(crate) fn outcome(&self) -> &'static str {
         match self.ending {
+            Some(Ending::Repaired) if self.is_maintenance() => "completed",
             Some(ending) => ending.as_str(),
             None if self.is_vanishing() => "unknown",
             None => "ended",

@@ -26,6 +26,8 @@ use crate::{
 pub(super) const ECHO_SECS: i64 = 600;
 /// Seconds for which a fault must last. A restart or a controller's retry takes less.
 const HOLD_SECS: i64 = 10;
+/// Seconds for which a maintenance must last. A new cordon takes a moment to get its taint, which outdates an old record.
+const MAINTENANCE_SECS: i64 = 2;
 /// Seconds for which a new object may wait for what is installed with it, such as its volume or its Secret.
 const YOUNG_SECS: i64 = 30;
 /// Seconds for which what ordinary work also causes must last.
@@ -52,6 +54,8 @@ impl Episode {
     fn has_lasted(&self, now: Time) -> bool {
         let seconds = if self.is_rebind() {
             REBIND_SECS
+        } else if self.is_maintenance() {
+            MAINTENANCE_SECS
         } else if !self.volumes.is_empty() || is_data_at_risk(&self.cause) {
             0
         } else if self.has_no_cause() || self.cause == causes::DEPENDENCY_REFUSED {
@@ -77,6 +81,9 @@ impl Episode {
 
     /// Whether it has vanished from the scans only because another incident explains it.
     fn is_part_of(&self, whole: &Self) -> bool {
+        if self.is_maintenance() || whole.is_maintenance() {
+            return whole.is_maintenance() && self.has_prepared(whole);
+        }
         // A node that goes down hides the faults that were there before.
         let went_with_node =
             self.proof == 0 && seconds_between(self.noticed, whole.began) <= NODE_LEAD_SECS;
@@ -246,8 +253,11 @@ impl IncidentLog {
         for at in unmatched {
             let known = &self.episodes[*at];
             let present = || self.open().filter(|whole| whole.seen == now);
+            let held = self.held.iter().filter(|held| held.is_maintenance());
             let is_part = known.snoozed(now).is_none()
-                && present().any(|whole| whole.id != known.id && known.is_part_of(whole));
+                && present()
+                    .chain(held)
+                    .any(|whole| whole.id != known.id && known.is_part_of(whole));
             let known = &mut self.episodes[*at];
             known.tracking.absent.get_or_insert(now);
             known.tracking.urgent = None;
@@ -296,7 +306,7 @@ impl IncidentLog {
             if self.ended().any(is_later) {
                 episode.began = episode.noticed;
             }
-            episode.new = !self.watched.is_empty();
+            episode.new = !self.watched.is_empty() && !episode.is_maintenance();
             self.episodes.push(episode);
         }
         self.inherit_snoozes(now);
@@ -330,6 +340,13 @@ impl IncidentLog {
             } else if let Some(alerts) = &alerts {
                 episode.tracking.alerts =
                     alerts.of(incident).map(|alert| alert.reference()).collect();
+            }
+            if incident.is_maintenance() {
+                found.insert(episode.id.clone(), episode);
+                return true;
+            }
+            if self.is_awaited(&episode, inventory, now) {
+                return false;
             }
             let diagnosis = scan.diagnoses.get(&incident.subject);
             let cause = diagnosis.and_then(|diagnosis| diagnosis.first());

@@ -44,6 +44,7 @@ impl IncidentLog {
     pub(crate) fn recurrence(&self, episode: &Episode) -> Option<(usize, Option<&str>)> {
         let mut earlier = self.ended().filter(|other| {
             other.is_like(episode)
+                && !other.is_maintenance()
                 && other.noticed < episode.noticed
                 && seconds_between(other.noticed, episode.noticed) < WEEK
         });

@@ -11,6 +11,7 @@ mod episode;
 mod follow;
 mod log;
 mod loss;
+mod maintenance;
 mod merge;
 mod morning;
 mod recovery;

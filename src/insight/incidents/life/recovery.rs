@@ -96,7 +96,7 @@ pub(super) fn is_changing(
     let own = episode.objects();
     let syncs = |object: &ObjectRef| matches!(inventory.object(object), Some(Object::App(app)) if app.operation.as_ref().is_some_and(|sync| sync.finished.is_none_or(|at| !is_settled(at, now))));
     // The return of a node has its own measure for its pods.
-    if !episode.nodes.is_empty() {
+    if !episode.nodes.is_empty() || episode.is_maintenance() {
         return false;
     }
     own.iter().any(syncs)

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use super::{Translator, intern, timestamp, wire};
 use crate::domain::{
-    CollectList, Condition, ConditionData, ConditionStatus, Key, Labels, Meta, Owner, Requirement,
-    Selector, Shared, Text,
+    CollectList, Condition, ConditionData, ConditionStatus, Key, Labels, Meta, Node, Owner,
+    Requirement, Selector, Shared, Text,
 };
 
 /// Annotations longer than this are dropped: they are not meant for people to read.
@@ -45,7 +45,8 @@ impl Translator {
         let kept = map
             .iter()
             .filter(|(key, value)| {
-                value.len() <= MAX_ANNOTATION_BYTES && !IGNORED_ANNOTATIONS.contains(&key.as_str())
+                (value.len() <= MAX_ANNOTATION_BYTES || *key == Node::MAINTENANCE)
+                    && !IGNORED_ANNOTATIONS.contains(&key.as_str())
             })
             .map(|(key, value)| (self.strings.text(key), self.strings.text(value)))
             .collect();

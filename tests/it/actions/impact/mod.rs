@@ -3,6 +3,7 @@
 use crate::common::{dump::now, render, screen};
 mod argocd;
 mod backups;
+mod budgets;
 mod cascade;
 mod changes;
 mod commands;

@@ -1,17 +1,25 @@
 //! Impact lines about the node that a VM migrates to.
 
+use std::sync::Arc;
+
 use crate::{
-    domain::{Kind, Pod, Vmi},
+    domain::{Kind, Labels, Pod, Text, Vmi},
     gate::{
-        ImpactLevel, OperationPlan,
+        ImpactLevel, ImpactLine, OperationPlan,
         model::prediction::Prediction,
+        operation::{Operation, VmOperation},
         planner::impact::{context::ImpactContext, placement},
     },
     insight::{
         capacity::{Forecast, PodPlacement},
+        maintenance::former_node,
         vm_fate::{Fate, failed_migrations, is_pinned, on_eviction},
     },
+    text::shell_word,
 };
+
+/// The label by which a migration selects its node.
+pub(in crate::gate) const HOSTNAME: &str = "kubernetes.io/hostname";
 
 /// Describes the migrations of a VM that failed since its last successful one.
 pub(super) fn failures(cx: &ImpactContext<'_>, vmi: &Vmi) -> Option<String> {
@@ -24,10 +32,44 @@ pub(super) fn failures(cx: &ImpactContext<'_>, vmi: &Vmi) -> Option<String> {
 pub(super) fn of_migration(plan: &mut OperationPlan, cx: &ImpactContext<'_>, vmi: &Vmi) -> bool {
     let vmis = cx.targets.iter();
     let vmis = vmis.filter_map(|key| cx.inventory.vmis.get(key));
+    if plan.operation == Operation::Vm(VmOperation::MoveBack) {
+        choose_former_node(plan, cx, vmi);
+        let launchers = Vec::from_iter(vmis.filter_map(|vmi| returning_pod(cx, vmi)));
+        return of_target(plan, cx, vmi, launchers.iter().collect());
+    }
     let launchers = vmis
         .filter_map(|vmi| Some(&**cx.inventory.guest_pod(vmi)?))
         .collect();
     of_target(plan, cx, vmi, launchers)
+}
+
+fn former_hostname(cx: &ImpactContext<'_>, vmi: &Vmi) -> Option<Text> {
+    let meta = &former_node(cx.inventory, vmi)?.meta;
+    Some(meta.labels.get(HOSTNAME).unwrap_or(meta.name()).clone())
+}
+
+fn choose_former_node(plan: &mut OperationPlan, cx: &ImpactContext<'_>, vmi: &Vmi) {
+    let Some(hostname) = former_hostname(cx, vmi) else {
+        return;
+    };
+    if let Some(command) = plan.commands.last_mut() {
+        let selector = format!("{HOSTNAME}={hostname}");
+        *command += &format!(" --addedNodeSelector {}", shell_word(&selector));
+    }
+    plan.destinations.insert(vmi.meta.key.clone(), hostname);
+}
+
+/// Returns the pod of a VM, with the selector of its former node.
+fn returning_pod(cx: &ImpactContext<'_>, vmi: &Vmi) -> Option<Pod> {
+    let mut pod = Pod::clone(cx.inventory.guest_pod(vmi)?);
+    let spec = Arc::make_mut(&mut pod.spec);
+    if !spec.node_selector.has(HOSTNAME) {
+        let own = spec.node_selector.iter();
+        let mut pairs = Vec::from_iter(own.map(|(key, value)| (key.clone(), value.clone())));
+        pairs.push((HOSTNAME.into(), former_hostname(cx, vmi)?));
+        spec.node_selector = Labels::new(pairs);
+    }
+    Some(pod)
 }
 
 /// Adds the likely target node of the VM in an evicted pod, given the plan's other evictions.
@@ -67,11 +109,16 @@ fn of_target(
     let Some(found) = forecast.placement(&pod.meta.key) else {
         return true;
     };
-    let (level, text) = match found {
-        PodPlacement::On(target) => (ImpactLevel::Plain, format!("and fits on {target}")),
+    let (level, text, plural) = match found {
+        PodPlacement::On(target) => (
+            ImpactLevel::Plain,
+            format!("and fits on {target}"),
+            format!("fit on {target}"),
+        ),
         PodPlacement::Tight(reason) => (
             ImpactLevel::Caution,
             format!("and the other nodes are tight: {reason}"),
+            String::new(),
         ),
         PodPlacement::Nowhere(reason) => {
             let reason = if is_pinned(cx.inventory, vmi) {
@@ -84,7 +131,8 @@ fn of_target(
             return false;
         }
     };
-    plan.add_impact(level, format!("it runs on {node}, {text}"));
+    let line = ImpactLine::new(level, format!("it runs on {node}, {text}"));
+    plan.impact.push(line.with_plural(plural));
     placement::of_forecast(plan, &forecast);
     placement::of_limits(plan);
     true

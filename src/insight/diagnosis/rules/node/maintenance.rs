@@ -1,9 +1,9 @@
-//! Node maintenance rules: a forgotten cordon, a blocked drain, an unresponsive virt-handler.
+//! Node maintenance rules: a confirmed drain, a forgotten cordon, a blocked drain, an unresponsive virt-handler.
 
 use std::sync::Arc;
 
 use crate::{
-    domain::{DisruptionBudget, Kind, Node, Pod, Vmi},
+    domain::{DisruptionBudget, Key, Kind, Node, Pod, Vmi},
     insight::{
         diagnosis::{
             Evidence, causes, confidence,
@@ -15,6 +15,7 @@ use crate::{
                 scheduling,
             },
         },
+        maintenance::{Blocker, Maintenance},
         upgrades::node_update::{self, REASON},
         vm_fate::{Disruption, Fate, fate},
     },
@@ -29,12 +30,41 @@ const DRAINERS: [&str; 2] = ["machine-config-controller", "kured"];
 pub(crate) fn examine(cx: &mut Context<'_>, node: &Node) -> bool {
     let stuck =
         node.unschedulable && (drain(cx, node) || evacuations(cx, node) || immobile_vms(cx, node));
-    let fault = if node_update::is_updating(node) || node_update::has_failed(node) {
+    let fault = if let Some(maintenance) = Maintenance::of(node) {
+        report(cx, &maintenance) | stuck
+    } else if node_update::is_updating(node) || node_update::has_failed(node) {
         stuck || update::examine(cx, node)
     } else {
         cordon(cx, node) | stuck
     };
     fault | handler::examine_node(cx, node)
+}
+
+/// Reports a maintenance. Returns whether something blocks its drain.
+pub(super) fn report(cx: &mut Context<'_>, maintenance: &Maintenance<'_>) -> bool {
+    let inventory = cx.inventory();
+    let node = maintenance.node;
+    let object = node.reference();
+    let path = format!("metadata.annotations[{}]", Node::MAINTENANCE);
+    let record = field(&object, &path, maintenance.record.with_reason("drained"));
+    let progress = maintenance.progress(inventory);
+    cx.pass("the node is in maintenance", progress.clone());
+    let mut is_blocked = false;
+    for blocked in maintenance.blockers(inventory) {
+        if blocked.by == Blocker::NotEvicted {
+            continue;
+        }
+        is_blocked = true;
+        cx.fail("the drain is blocked", blocked.to_string());
+        if let Blocker::StrictBudget(pdb) | Blocker::BudgetWithoutRoom(pdb) = &blocked.by {
+            report_budget(cx, node, Some(pdb), vec![record.clone()]);
+        }
+    }
+    let finding = Finding::new(causes::NODE_MAINTENANCE, &object, confidence::STRONG)
+        .evidence([record])
+        .facts(&[("progress", &progress)]);
+    cx.report(finding);
+    is_blocked
 }
 
 /// Reports the VMs that were evicted from a node and do not get off it.
@@ -182,6 +212,10 @@ fn eviction_blocked(
     };
     let mut budgets = cx.inventory().budgets.iter();
     let pdb = budgets.find(|pdb| blocks(pdb)).map(|pdb| &pdb.meta.key);
+    report_budget(cx, node, pdb, evidence);
+}
+
+fn report_budget(cx: &mut Context<'_>, node: &Node, pdb: Option<&Key>, evidence: Vec<Evidence>) {
     let object = pdb.map_or_else(|| node.reference(), |key| Kind::DisruptionBudget.at(key));
     let values = pdb.and_then(|_| {
         let allowed = field(&object, "status.disruptionsAllowed", "0");

@@ -12,6 +12,7 @@ use crate::{
             engine::{comparison::Comparison, context::Context, findings::Finding, signal::field},
             lookup::{controller_logs, pod_stage},
         },
+        maintenance::Maintenance,
         upgrades::node_update,
     },
 };
@@ -210,6 +211,10 @@ pub(crate) fn examine(cx: &mut Context<'_>, node: &Node) -> bool {
     if !conditions.holds("Ready") && node_update::is_rebooting(node, cx.input.now) {
         cx.skip("Conditions", "the node is rebooting for its update");
         return update::examine(cx, node);
+    }
+    if let Some(planned) = Maintenance::of(node).filter(|own| own.down_since().is_some()) {
+        cx.skip("Conditions", "the node is down for its maintenance");
+        return maintenance::report(cx, &planned);
     }
     let mut fault = false;
     if let Some(ready) = conditions

@@ -50,6 +50,7 @@ impl Fired<'_> {
         let is_own = |object: &ObjectRef| is_alert(object) && object.key.name == self.name;
         is_during
             && (!episode.nodes.is_empty()
+                || episode.is_maintenance() && episode.count > 0
                 || self
                     .object
                     .as_ref()

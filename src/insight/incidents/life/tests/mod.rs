@@ -1,5 +1,6 @@
 //! Plays a small cluster through time, with real scans.
 
+mod maintenance;
 mod mornings;
 mod watching;
 
