@@ -1,11 +1,11 @@
-//! Shells, debug sessions, port-forwards and a drain, from the console with the real kubectl.
+//! Shells, debug sessions and port-forwards, from the console with the real kubectl.
 
 use std::{
     io::{Read, Write},
     net::TcpStream,
 };
 
-use super::{Node, eventually, with_node, with_whole_node};
+use super::{eventually, with_node};
 use crate::common::pty::{Screen, TIMEOUT};
 
 /// Runs a command in the shell that has the terminal, and waits for its output.
@@ -128,70 +128,5 @@ fn a_forward_carries_a_request_and_fails_when_its_pod_is_gone() {
         screen.send("r");
         screen.wait("● active");
         assert!(get(PORT).unwrap().contains("Server: nginx"));
-    });
-}
-
-/// Makes the node schedulable again, even after a failed test.
-struct Uncordon<'a>(&'a Node);
-
-impl Drop for Uncordon<'_> {
-    fn drop(&mut self) {
-        self.0.run("kubectl", &["uncordon", "node1"]);
-    }
-}
-
-#[test]
-fn a_drain_waits_for_a_pdb_and_then_empties_the_node() {
-    with_whole_node(|node| {
-        let on_node = [
-            "get",
-            "pods",
-            "-A",
-            "-o",
-            "name",
-            "--field-selector=spec.nodeName=node1",
-        ];
-        eventually(|| {
-            let pods = node.kubectl(&on_node);
-            let only_dns = pods.lines().all(|pod| pod.starts_with("pod/coredns-"));
-            only_dns.then_some(()).ok_or(pods)
-        });
-        let namespace = node.deploy("healthy").ready();
-        namespace.kubectl(&[
-            "create",
-            "pdb",
-            "web",
-            "--selector=app=web",
-            "--min-available=1",
-        ]);
-        let _uncordon = Uncordon(node);
-        let mut screen = node.console(&["-A"]);
-        screen.break_glass("a test");
-        screen.row("nodes", "node1");
-        screen.choose("drain");
-        screen.proceed();
-        screen.wait_tray("blocked: web-");
-        assert!(node.kubectl(&on_node).contains("pod/web-"));
-
-        namespace.kubectl(&["delete", "pdb", "web"]);
-        screen.wait_tray("pods were evicted");
-        // The kubelet ends a pod a moment before it deletes the object.
-        let running = [
-            "get",
-            "pods",
-            "-A",
-            "-o",
-            "name",
-            "--field-selector=status.phase=Running",
-        ];
-        assert_eq!(node.kubectl(&running), "");
-        eventually(|| {
-            let pods = node.kubectl(&on_node);
-            pods.is_empty().then_some(()).ok_or(pods)
-        });
-        assert!(
-            node.kubectl(&["get", "nodes"])
-                .contains("SchedulingDisabled")
-        );
     });
 }

@@ -6,6 +6,7 @@ mod day;
 mod faults;
 mod guard;
 mod inside;
+mod maintenance;
 mod repairs;
 mod restarts;
 mod velero;
@@ -30,7 +31,7 @@ use crate::common::{
 /// The pause between two looks at a condition, each of which starts a process.
 const POLL: Duration = Duration::from_secs(1);
 
-/// There is one node. A test that drains it holds this lock for writing.
+/// There is one node. A test that drains or reboots it holds this lock for writing.
 static NODE: RwLock<()> = RwLock::new(());
 
 /// Runs a test beside the others, if there is a node.
@@ -65,7 +66,7 @@ fn text(output: &Output) -> String {
     String::from_utf8_lossy(&[&output.stdout[..], &output.stderr[..]].concat()).into_owned()
 }
 
-struct Node {
+pub struct Node {
     kubeconfig: PathBuf,
     /// The home of the program and of kubectl.
     home: TempDir,

@@ -11,6 +11,7 @@ pub mod cluster;
 mod delete;
 mod describe;
 mod details;
+mod drain;
 mod fix_dry_run;
 mod generated;
 mod guard;

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use super::Day;
+use super::{Day, power};
 use crate::{node::eventually, support::soak::size};
 
 pub type Act = (&'static str, fn(&mut Day<'_>));
@@ -46,11 +46,6 @@ impl Day<'_> {
             found if found == expected => Ok(()),
             found => Err(format!("{query} is {found}")),
         });
-    }
-
-    fn power(&self, order: &str) {
-        let pipe = self.namespace.node.kubeconfig.with_file_name("power");
-        std::fs::write(pipe, format!("{order}\n")).unwrap();
     }
 }
 
@@ -105,9 +100,9 @@ fn crash_loop(day: &mut Day<'_>) {
 }
 
 fn reboot(day: &mut Day<'_>) {
-    day.power("off");
+    power(day.namespace.node, "off");
     day.hear("node1");
-    day.power("on");
+    power(day.namespace.node, "on");
     day.console.wait("node1 restarted; its ");
 }
 

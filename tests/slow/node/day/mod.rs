@@ -32,14 +32,24 @@ struct Day<'a> {
     expected: Vec<String>,
 }
 
+pub fn notices(console: &mut Screen) -> Vec<String> {
+    console.latest();
+    let output = String::from_utf8_lossy(&console.raw);
+    let texts = output.split(NOTICE).skip(1);
+    texts
+        .filter_map(|rest| Some(rest.split_once('\x1b')?.0.to_owned()))
+        .collect()
+}
+
+/// Turns the node `on` or `off`.
+pub fn power(node: &Node, order: &str) {
+    let pipe = node.kubeconfig.with_file_name("power");
+    std::fs::write(pipe, format!("{order}\n")).unwrap();
+}
+
 impl Day<'_> {
     fn notices(&mut self) -> Vec<String> {
-        self.console.latest();
-        let output = String::from_utf8_lossy(&self.console.raw);
-        let texts = output.split(NOTICE).skip(1);
-        texts
-            .filter_map(|rest| Some(rest.split_once('\x1b')?.0.to_owned()))
-            .collect()
+        notices(&mut self.console)
     }
 
     /// Waits for one more notice, and checks all that have come.
@@ -86,7 +96,7 @@ fn entries(home: &Path) -> Vec<String> {
 }
 
 /// Waits until the stored entries are these. One that is not expected fails the test at once.
-fn expect_entries(home: &Path, console: &mut Screen, expected: &[&str]) {
+pub fn expect_entries(home: &Path, console: &mut Screen, expected: &[&str]) {
     let names = BTreeSet::from_iter(expected.iter().filter_map(|entry| entry.split(' ').next()));
     let deadline = Instant::now() + ENDING_TIME;
     loop {
@@ -130,7 +140,7 @@ fn start_prometheus(programs: &Programs, namespace: &Namespace<'_>, sleeper: &No
     prometheus
 }
 
-fn open_quiet(node: &Node) -> Screen {
+pub fn open_quiet(node: &Node) -> Screen {
     let mut console = node.console(&[]);
     console.resize(60, 220);
     console.wait("● all clear");
