@@ -31,7 +31,7 @@ use super::{
     policy::state::{PolicyInput, PolicyResult},
     requests::state::Requests,
     resources::state::{NamespaceWatch, PendingTable},
-    table::{data::TableData, id::TableId, rows::is_in, state::TableScreen},
+    table::{added::AddedColumns, data::TableData, id::TableId, rows::is_in, state::TableScreen},
     terminal::handover::Handover,
     theme::Theme,
     totals::{Totals, TotalsJob},
@@ -146,6 +146,8 @@ pub struct App {
     pub(super) running_policy_check: Option<PolicyInput>,
     /// The last sort order of each table, by its name in the command bar.
     pub(super) sort_orders: BTreeMap<String, SortOrder>,
+    /// The added columns of each table, by the same name.
+    pub(super) added_columns: BTreeMap<String, AddedColumns>,
     /// The state that comes back with each context. A dump has none.
     pub(super) memory: Option<Memory>,
     /// Whether tables show the details of the selected row in a side panel, if there is room.
@@ -251,6 +253,7 @@ impl App {
             policy_results: None,
             running_policy_check: None,
             sort_orders: BTreeMap::new(),
+            added_columns: BTreeMap::new(),
             memory: None,
             side_panel: true,
             page: 20,

@@ -124,6 +124,7 @@ pub(super) fn close_screens(app: &mut App) {
 
 pub(super) fn open_view(app: &mut App, view: TableId) {
     let mut table = TableScreen::new(view);
+    memory::apply_columns(&app.added_columns, &mut table);
     memory::apply_order(&app.sort_orders, &mut table);
     app.stack.push(Screen::Table(Box::new(table)));
 }

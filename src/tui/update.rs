@@ -372,6 +372,7 @@ fn perform(app: &mut App, act: Act) {
         Act::Namespace => picker::namespaces(app),
         Act::Order if matches!(app.stack.last(), Some(Screen::Guide(_))) => picker::blocked(app),
         Act::Order => picker::columns(app),
+        Act::Columns => picker::added_columns(app),
         Act::Sort | Act::Reverse => table::update::sort(app, act == Act::Reverse),
         Act::Mark => table::update::mark(app),
         Act::MarkAll => table::update::mark_all(app),

@@ -16,7 +16,7 @@ use serde_json::Value;
 use tokio::task::JoinHandle;
 
 use crate::{
-    domain::is_dns_label,
+    domain::{is_dns_label, is_label_key},
     text::{clean_whole, is_view_name},
     text_file::{self, Mode},
     tui::{Memory, MemoryChange, Remembered},
@@ -78,6 +78,9 @@ pub(super) fn open(directory: &Path, context: &str) -> (Memory, Writer) {
 fn usable(mut state: Remembered) -> Remembered {
     state.view = state.view.filter(|name| is_view_name(name));
     state.namespace = state.namespace.filter(|name| is_dns_label(name));
+    for added in state.columns.values_mut() {
+        added.labels.retain(|key| is_label_key(key));
+    }
     state
         .history
         .retain(|line| clean_whole(line) == line.as_str());

@@ -64,6 +64,17 @@ impl Labels {
     }
 }
 
+/// Whether a text can be the key of a label, such as `app` or `app.kubernetes.io/name`.
+pub(crate) fn is_label_key(text: &str) -> bool {
+    let is_alphanumeric = |character: char| character.is_ascii_alphanumeric();
+    let is_allowed = |character: char| is_alphanumeric(character) || "-_.".contains(character);
+    text.splitn(2, '/').all(|part| {
+        part.starts_with(is_alphanumeric)
+            && part.ends_with(is_alphanumeric)
+            && part.chars().all(is_allowed)
+    })
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

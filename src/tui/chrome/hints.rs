@@ -76,6 +76,7 @@ fn applicable(app: &App) -> Vec<Hint> {
             let object = table.object();
             all.filter(|(act, _)| match (act, &object) {
                 (Act::Side, _) => table.has_room,
+                (Act::Columns, _) => table.view.has_labels(),
                 // one key toggles between incidents and their symptoms
                 (Act::NextPane, _) => matches!(table.view, TableId::Incidents | TableId::Symptoms),
                 _ if table.view == TableId::Journal => true,
@@ -281,6 +282,7 @@ const TABLE: &[Hint] = &[
     (Act::Command, "command"),
     (Act::NextPane, "incidents"),
     (Act::Sort, "sort"),
+    (Act::Columns, "columns"),
     (Act::Timeline, "timeline"),
     (Act::Side, "details"),
     (Act::Yaml, "yaml"),

@@ -1,6 +1,6 @@
 //! A list to choose from, filtered by typing: namespaces, contexts, columns, containers.
 
-use std::collections::BTreeMap;
+use std::{cmp::Reverse, collections::BTreeMap};
 
 use crossterm::event::{KeyCode, KeyEvent};
 use ratatui::{
@@ -27,7 +27,11 @@ use crate::{
         pager::logs::restart_log,
         resources::namespace,
         selection::current,
-        table::{filter::literal_marks, update::set_namespace},
+        table::{
+            added::{AddedColumns, OWNER},
+            filter::literal_marks,
+            update::{change_columns, set_namespace},
+        },
         urls::{self, UrlAction},
         widgets::{centred, marked, match_style, panel},
     },
@@ -35,6 +39,8 @@ use crate::{
 
 /// The note of the choice that stands for the typed text.
 const AS_TYPED: &str = "as typed";
+/// The choice of the owner's column. The key of a label has no space.
+const THE_OWNER: &str = "the owner";
 
 /// Returns the namespaces with their number of pods.
 fn namespaces_with_pods(app: &App) -> BTreeMap<Text, usize> {
@@ -149,6 +155,36 @@ pub(crate) fn columns(app: &mut App) {
         choices,
         table.sort.as_deref(),
     ));
+}
+
+/// Opens the picker for a column to add or to remove: the owner, or a label of the shown rows.
+pub(crate) fn added_columns(app: &mut App) {
+    let table = match app.stack.last() {
+        Some(Screen::Table(table)) if table.view.has_labels() => table,
+        _ => return app.notify("only a table of Kubernetes objects has labels"),
+    };
+    let added = table.added();
+    let removal = |value: &str| Choice::new(value, "shown: remove it");
+    let mut choices = Vec::from_iter(added.labels.iter().map(|key| removal(key)));
+    if added.owner {
+        choices.push(removal(THE_OWNER));
+    } else if table.columns().iter().any(|column| column.name == OWNER) {
+        choices.push(Choice::new(THE_OWNER, ""));
+    }
+    let mut others = Vec::from_iter(table.label_keys());
+    others.retain(|(key, _)| !added.labels.iter().any(|shown| shown == key));
+    others.sort_by_key(|(_, rows)| Reverse(*rows));
+    let others = others.into_iter();
+    choices.extend(others.map(|(key, rows)| Choice::new(key, counted(rows, "row"))));
+    if *added != AddedColumns::default() {
+        choices.push(Choice::none("no added columns", ""));
+    }
+    let Some(first) = choices.first().map(|choice| choice.value.clone()) else {
+        return app.notify("these rows have no labels");
+    };
+    let kind = PickerKind::AddedColumn;
+    let title = "Add or remove a column";
+    app.picker = Some(Picker::new(title, kind, choices, first.as_deref()));
 }
 
 /// Opens the picker for the objects that the diagnosis screen's incident blocks.
@@ -300,6 +336,11 @@ fn choose(app: &mut App) {
             }
             memory::note_order(app);
         }
+        (PickerKind::AddedColumn, chosen) => change_columns(app, |added| match chosen.as_deref() {
+            None => *added = AddedColumns::default(),
+            Some(THE_OWNER) => added.owner = !added.owner,
+            Some(key) => added.toggle_label(key),
+        }),
         (PickerKind::Container, container) => {
             if let Some(Screen::Text(view)) = app.stack.last_mut()
                 && let Some(log) = &mut view.log

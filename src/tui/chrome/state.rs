@@ -50,6 +50,8 @@ pub(super) enum PickerKind {
     Namespace,
     Context,
     Column,
+    /// A column to add or to remove.
+    AddedColumn,
     Container,
     /// The container for a shell or a debug session.
     ContainerToEnter,
@@ -61,7 +63,7 @@ pub(super) enum PickerKind {
 }
 
 pub(super) struct Choice {
-    /// `None` selects all namespaces or containers, or the table's default order.
+    /// `None` selects all namespaces or containers, the table's default order, or no added column.
     pub(super) value: Option<String>,
     pub(super) label: String,
     pub(super) note: String,
@@ -117,7 +119,7 @@ impl Picker {
             .iter()
             .position(|item| item.label.eq_ignore_ascii_case(&needle));
         if let Some(exact) = exact
-            && let PickerKind::Column = &self.kind
+            && let PickerKind::Column | PickerKind::AddedColumn = &self.kind
         {
             shown[..=exact].rotate_right(1);
         }

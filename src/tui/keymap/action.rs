@@ -29,6 +29,8 @@ pub(crate) enum Act {
     Sort,
     Order,
     Reverse,
+    /// Add or remove the column of a label, or that of the owner.
+    Columns,
     Yaml,
     /// Reveal or copy a key of a Secret.
     Reveal,

@@ -387,6 +387,13 @@ pub(super) const BINDINGS: &[Binding] = &[
         "reverse the order",
     ),
     entry(
+        Act::Columns,
+        KeyScope::Lists,
+        "columns",
+        &["+"],
+        "label and owner columns",
+    ),
+    entry(
         Act::Side,
         KeyScope::Lists,
         "side",

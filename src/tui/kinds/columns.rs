@@ -1,10 +1,16 @@
 //! Columns and cells that several tables share.
 
 use crate::{
-    domain::{HasMeta, Kind, Labels, ObjectRef, Quantity, Time},
+    domain::{HasMeta, Kind, Labels, ObjectRef, Owner, Quantity, Time},
     text::bytes,
-    tui::table::spec::{Cell, ColumnSpec},
+    tui::table::{
+        added::OWNER,
+        spec::{Cell, ColumnSpec, Dependency},
+    },
 };
+
+/// The workloads that own their pods through another object, such as a ReplicaSet.
+const INDIRECT_OWNERS: [&str; 4] = ["Deployment", "Rollout", "CronJob", "VirtualMachine"];
 
 /// Returns a reference to an object of the given kind.
 pub(super) fn object_ref(kind: &str, object: &impl HasMeta) -> ObjectRef {
@@ -28,16 +34,22 @@ pub(super) const fn age<T: HasMeta>() -> ColumnSpec<T> {
     })
 }
 
-/// The column with the controller or the first owner.
+/// The column with the controller or the first owner, or else the workload above that.
 pub(super) const fn owner<T: HasMeta>() -> ColumnSpec<T> {
-    ColumnSpec::<T>::new("OWNER", |_, object| {
+    ColumnSpec::<T>::new(OWNER, |source, object| {
         let meta = object.meta();
-        let owner = meta.controller().or_else(|| meta.owners.first());
-        Cell::text(owner.map_or_else(String::new, |owner| {
-            let kind = Kind::parse(&owner.kind).map_or(&*owner.kind, |kind| kind.short());
-            format!("{kind}/{}", owner.name)
-        }))
+        let Some(owner) = meta.controller().or_else(|| meta.owners.first()) else {
+            return Cell::text("");
+        };
+        let reference = ObjectRef::new(&owner.kind, meta.namespace(), &owner.name);
+        let found = source.inventory.object(&reference);
+        let above = found.as_ref().and_then(|found| found.meta().controller());
+        let workload = above.filter(|above| INDIRECT_OWNERS.contains(&&*above.kind));
+        let Owner { kind, name, .. } = workload.unwrap_or(owner);
+        let kind = Kind::parse(kind).map_or(&**kind, |kind| kind.short());
+        Cell::text(format!("{kind}/{name}"))
     })
+    .depending_on(Dependency::Inventory)
     .middle()
     .between(16, 60)
     .rank(6)

@@ -1,5 +1,5 @@
-//! Remembers the view, namespace, sort orders and command history of each context, and brings them
-//! back.
+//! Remembers the view, namespace, sort orders, added columns and command history of each context,
+//! and brings them back.
 
 pub(super) mod first_view;
 pub(super) mod state;
@@ -10,7 +10,7 @@ use super::{
     app::{App, Screen},
     navigation::close_screens,
     resources::{namespace, open::open},
-    table::{id::TableId, state::TableScreen, update::set_namespace},
+    table::{added::AddedColumns, id::TableId, state::TableScreen, update::{change_columns, set_namespace}},
 };
 use crate::mask::Masked;
 use state::{Memory, MemoryChange, Remembered, SortOrder, push_history};
@@ -29,6 +29,7 @@ impl App {
 fn restore(app: &mut App, remembered: Remembered) -> Option<String> {
     app.namespace = remembered.namespace;
     app.sort_orders = remembered.orders;
+    app.added_columns = remembered.columns;
     app.history = remembered.history;
     if let Some(memory) = &mut app.memory {
         memory.is_namespace_unchecked = app.namespace.is_some();
@@ -48,7 +49,8 @@ pub(super) fn enter_context(app: &mut App, context: &str) {
     memory.is_namespace_unchecked = false;
     let Some(remembered) = memory.contexts.get(context).cloned() else {
         app.sort_orders.clear();
-        note_order(app);
+        app.added_columns.clear();
+        note_columns(app);
         return;
     };
     let view = restore(app, remembered);
@@ -56,6 +58,7 @@ pub(super) fn enter_context(app: &mut App, context: &str) {
     if is_shown && view.is_some() {
         for screen in &mut app.stack {
             if let Screen::Table(table) = screen {
+                apply_columns(&app.added_columns, table);
                 apply_order(&app.sort_orders, table);
             }
         }
@@ -126,6 +129,38 @@ pub(super) fn apply_order(orders: &BTreeMap<String, SortOrder>, table: &mut Tabl
     if let Some(name) = name_of(table) {
         let order = orders.get(&name).cloned().unwrap_or_default();
         (table.sort, table.reverse) = (order.column, order.reverse);
+    }
+}
+
+/// Records the added columns of the table on the screen, and its order, which may have lost its column.
+pub(super) fn note_columns(app: &mut App) {
+    note_order(app);
+    let Some(Screen::Table(table)) = app.stack.last() else {
+        return;
+    };
+    let Some(name) = name_of(table) else { return };
+    let added = table.added().clone();
+    app.added_columns.insert(name.clone(), added.clone());
+    if let Some(memory) = &mut app.memory {
+        memory.record(MemoryChange::Columns(name, added));
+    }
+}
+
+/// Gives a table the added columns that its kind last had.
+pub(super) fn apply_columns(columns: &BTreeMap<String, AddedColumns>, table: &mut TableScreen) {
+    if let Some(name) = name_of(table) {
+        table.set_added(columns.get(&name).cloned().unwrap_or_default());
+    }
+}
+
+/// Gives the table on the screen the labels that were typed after `-L`, once its kind is known.
+pub(super) fn apply_typed_labels(app: &mut App) {
+    if let Some(Screen::Table(table)) = app.stack.last_mut()
+        && table.typed_labels.is_some()
+        && name_of(table).is_some()
+        && let Some(labels) = table.typed_labels.take()
+    {
+        change_columns(app, |added| added.labels = labels);
     }
 }
 

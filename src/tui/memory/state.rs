@@ -1,8 +1,10 @@
-//! The remembered view, namespace, sort orders and history of a context.
+//! The remembered view, namespace, sort orders, added columns and history of a context.
 
 use std::{collections::BTreeMap, sync::mpsc::Sender};
 
 use serde::{Deserialize, Serialize};
+
+use crate::tui::table::added::AddedColumns;
 
 /// Maximum number of commands in the history.
 const HISTORY: usize = 100;
@@ -16,6 +18,9 @@ pub(crate) struct Remembered {
     pub namespace: Option<String>,
     /// By the name of the table.
     pub orders: BTreeMap<String, SortOrder>,
+    /// By the name of the table.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub columns: BTreeMap<String, AddedColumns>,
     /// Oldest first.
     pub history: Vec<String>,
 }
@@ -35,6 +40,7 @@ pub(crate) enum MemoryChange {
     View(Option<String>),
     Namespace(Option<String>),
     Order(String, SortOrder),
+    Columns(String, AddedColumns),
     Command(String),
 }
 
@@ -45,6 +51,12 @@ impl Remembered {
             MemoryChange::Namespace(namespace) => self.namespace = namespace,
             MemoryChange::Order(table, order) => {
                 self.orders.insert(table, order);
+            }
+            MemoryChange::Columns(table, added) if added == AddedColumns::default() => {
+                self.columns.remove(&table);
+            }
+            MemoryChange::Columns(table, added) => {
+                self.columns.insert(table, added);
             }
             MemoryChange::Command(line) => push_history(&mut self.history, line),
         }

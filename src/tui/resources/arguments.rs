@@ -1,20 +1,22 @@
-//! Parses what follows the name of a table: `-n media`, `-A`, `-l app=web` and filter words, and
-//! the forms of k9s: `/filter`, `app=web` and `@context`.
+//! Parses what follows the name of a table: `-n media`, `-A`, `-l app=web`, `-L app` and filter
+//! words, and the forms of k9s: `/filter`, `app=web` and `@context`.
 
 use std::{iter::Peekable, vec::IntoIter};
 
 use super::namespace::NamespaceError;
-use crate::domain::Selector;
+use crate::domain::{Selector, is_label_key};
 
 /// Invalid arguments of a table.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub(super) enum ArgumentError {
-    #[error("unknown flag {0}: a table takes -n NAMESPACE, -A and -l SELECTOR")]
+    #[error("unknown flag {0}: a table takes -n NAMESPACE, -A, -l SELECTOR and -L LABELS")]
     UnknownFlag(String),
     #[error("{0} needs a value")]
     MissingValue(String),
     #[error("invalid selector `{0}`: expected terms such as a=b, c!=d, e in (x,y), f or !g")]
     Selector(String),
+    #[error("invalid label `{0}`: -L takes keys such as app,tier")]
+    LabelKey(String),
     #[error("a quote is not closed")]
     Quote,
     #[error(transparent)]
@@ -30,6 +32,8 @@ pub(super) struct Arguments {
     pub all_namespaces: bool,
     /// The label selector, as typed and parsed.
     pub selector: Option<(String, Selector)>,
+    /// The labels to show as columns. It is empty for `-L` without a value, which removes them.
+    pub label_columns: Option<Vec<String>>,
     pub context: Option<String>,
     /// The words that are not flags. One that starts with `/` can only be a filter.
     pub words: Vec<String>,
@@ -64,6 +68,15 @@ impl Arguments {
                     let start = value()?;
                     parsed.select(whole_selector(start, &mut words))?;
                 }
+                ("-L" | "--label-columns", _) => {
+                    let mut keys = value().unwrap_or_default();
+                    while keys.ends_with(',')
+                        && let Some(next) = words.next_if(|next| is_label_list(next))
+                    {
+                        keys += &next;
+                    }
+                    parsed.show_labels(&keys)?;
+                }
                 ("-f", None) => parsed.words.push(format!("/{}", value()?)),
                 ("-A" | "--all-namespaces", None | Some("true")) => parsed.all_namespaces = true,
                 ("-A" | "--all-namespaces", Some("false")) => parsed.all_namespaces = false,
@@ -78,6 +91,19 @@ impl Arguments {
             return Err(ArgumentError::Selector(text));
         };
         self.selector = Some((text, selector));
+        Ok(())
+    }
+
+    fn show_labels(&mut self, keys: &str) -> Result<(), ArgumentError> {
+        let columns = self.label_columns.get_or_insert_default();
+        for key in keys.split_terminator(',').map(str::trim) {
+            if !is_label_key(key) {
+                return Err(ArgumentError::LabelKey(key.into()));
+            }
+            if !columns.iter().any(|shown| shown == key) {
+                columns.push(key.into());
+            }
+        }
         Ok(())
     }
 
@@ -134,6 +160,10 @@ fn is_label(word: &str) -> bool {
     });
     word.starts_with(|character: char| character.is_ascii_alphanumeric())
         && (after_key.starts_with('=') || after_key.starts_with("!="))
+}
+
+fn is_label_list(word: &str) -> bool {
+    word.split_terminator(',').all(is_label_key)
 }
 
 /// Splits `--namespace=media`, `-n=media` or `-nmedia` into the flag and its value.
@@ -216,6 +246,23 @@ mod tests {
     }
 
     #[test]
+    fn label_columns_are_accepted_in_every_form_of_oc() {
+        let keys = |line| Arguments::parse(line).unwrap().label_columns;
+        for line in [
+            "-L app,a.example/tier",
+            "-Lapp -L=a.example/tier -L app",
+            "-n media --label-columns app, a.example/tier -l a=b",
+            "--label-columns=app,a.example/tier plex",
+        ] {
+            assert_eq!(keys(line).unwrap(), ["app", "a.example/tier"], "{line}");
+        }
+        for line in ["-L", "-L ''", "-L -A", "--label-columns="] {
+            assert_eq!(keys(line), Some(Vec::new()), "{line}");
+        }
+        assert_eq!(keys("-l app"), None);
+    }
+
+    #[test]
     fn mistakes_are_errors_and_never_filters() {
         for (line, error) in [
             ("-o wide", ArgumentError::UnknownFlag("-o".into())),
@@ -229,6 +276,8 @@ mod tests {
                 ArgumentError::MissingValue("--selector".into()),
             ),
             ("-l a in (b", ArgumentError::Selector("a in (b".into())),
+            ("-L app=web", ArgumentError::LabelKey("app=web".into())),
+            ("-L a/b/c", ArgumentError::LabelKey("a/b/c".into())),
             ("-l 'a", ArgumentError::Quote),
         ] {
             assert_eq!(Arguments::parse(line), Err(error), "{line}");

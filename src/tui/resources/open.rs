@@ -12,6 +12,7 @@ use crate::{
         app::{App, Screen},
         channel::Job,
         chrome::picker::{go_to_context, namespace_names},
+        memory,
         navigation::open_view,
         table::{
             id::TableId,
@@ -99,10 +100,10 @@ fn open_target(
     target: Target,
     mut arguments: Arguments,
 ) -> Result<(), ArgumentError> {
-    let has_labels = !matches!(target, Target::Own(view) if view.kind().is_none());
+    let has_labels = !matches!(target, Target::Own(view) if !view.has_labels());
     if has_labels {
         arguments.select_labels()?;
-    } else if arguments.selector.is_some() {
+    } else if arguments.selector.is_some() || arguments.label_columns.is_some() {
         return Err(ArgumentError::NoLabels(name.into()));
     }
     if is_namespaced(app, name, &target) {
@@ -121,6 +122,11 @@ fn open_target(
     }
     if let Some(Screen::Table(table)) = app.stack.last_mut() {
         table.selector = arguments.selector.take();
+        table.typed_labels.clone_from(&arguments.label_columns);
+    }
+    memory::apply_typed_labels(app);
+    if arguments.label_columns.as_ref().is_some_and(|keys| !keys.is_empty()) {
+        app.notify(format!("these columns are remembered: :{name} -L removes them"));
     }
     set_filter(app, &arguments.filter());
     Ok(())
@@ -129,6 +135,7 @@ fn open_target(
 fn push(app: &mut App, view: TableId, name: &str, kind: Option<ApiKind>) {
     let mut table = TableScreen::new(view);
     table.resource.insert(Resource::named(name)).table.kind = kind;
+    memory::apply_columns(&app.added_columns, &mut table);
     app.stack.push(Screen::Table(Box::new(table)));
 }
 

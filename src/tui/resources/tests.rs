@@ -9,7 +9,7 @@ use super::{
     update::on_reply,
 };
 use crate::{
-    domain::{ApiKind, Denial, Freshness, Key, Kind, KindStatus, Meta, Profile, ReadState, Time},
+    domain::{ApiKind, Denial, Freshness, Key, Kind, KindStatus, Labels, Meta, Profile, ReadState, Time},
     inventory::{
         ColumnContent, ServerCell, ServerColumn, ServerRow, ServerTable, TableQuery, Update,
     },
@@ -177,6 +177,24 @@ fn stale_and_forbidden_lists_say_so() {
         ..widgets()
     });
     insta::assert_snapshot!("forbidden", drawn(&mut app, 80));
+}
+
+#[test]
+fn a_label_that_was_typed_before_the_kind_is_known_is_a_column_and_comes_back() {
+    let mut table = widgets();
+    let mut row = ServerRow::clone(table.rows.get(&Key::new("media", "broken")).unwrap());
+    row.meta.labels = Labels::new(vec![("a.example/tier".into(), "gold".into())]);
+    table.rows.put(Arc::new(row));
+    let mut app = app();
+    for line in [":widgets -L a.example/tier /tier:gold\r", ":widget /gold\r"] {
+        press(&mut app, line);
+        let (id, ..) = watch(&mut app);
+        on_reply(&mut app, ResourceReply::Table(id, Box::new(table.clone())));
+        let shown = drawn(&mut app, 120);
+        for expected in ["1 of 3", "TIER", "broken", " gold "] {
+            assert!(shown.contains(expected), "{expected}\n{shown}");
+        }
+    }
 }
 
 #[test]

@@ -32,6 +32,7 @@ const REFETCH_SECS: i64 = 10;
 /// A side panel is read only at a tick, so that scrolling sends no requests.
 pub(crate) fn follow_screen(app: &mut App, tick: bool) {
     namespace::follow(app);
+    memory::apply_typed_labels(app);
     // the details of a row are part of its table
     let is_detail = |screen: &Screen| matches!(screen, Screen::Detail(_));
     let shown = app.stack.iter().rposition(|screen| !is_detail(screen));
@@ -170,6 +171,9 @@ pub(crate) fn on_reply(app: &mut App, reply: ResourceReply) {
                 let is_unresolved = |resource: &Resource| resource.table.kind.is_none();
                 let was_unresolved = table.resource.as_ref().is_some_and(is_unresolved);
                 show(table, *state);
+                if was_unresolved {
+                    memory::apply_columns(&app.added_columns, table);
+                }
                 if was_unresolved && table.sort.is_none() {
                     memory::apply_order(&app.sort_orders, table);
                 }
@@ -237,6 +241,8 @@ fn refuse(app: &mut App, id: u64, reason: String) {
     };
     table.set_filter(&refused.filter.text);
     table.selector = refused.selector;
+    table.typed_labels = refused.typed_labels;
+    memory::apply_columns(&app.added_columns, &mut table);
     app.stack.insert(at, Screen::Table(Box::new(table)));
     follow_screen(app, false);
 }

@@ -62,6 +62,8 @@ impl Filter {
         if self.terms.is_empty() {
             return;
         }
+        let searched = (0..table.columns.len()).filter(|at| table.columns[*at].is_searched());
+        cache.expire(searched.map(table.stamp).collect());
         cache.prepare(table.len, &self.terms, table.stamp);
         for (index, term) in self.terms.iter().enumerate() {
             let mut passes =

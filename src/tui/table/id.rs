@@ -233,6 +233,11 @@ impl TableId {
         self == Self::Server || self.kind().is_some_and(|kind| kind != Kind::Event)
     }
 
+    /// Whether the rows are Kubernetes objects, which have labels.
+    pub(crate) const fn has_labels(self) -> bool {
+        matches!(self, Self::Server | Self::Stored) || self.kind().is_some()
+    }
+
     /// Whether the rows belong to namespaces.
     pub(crate) fn is_namespaced(self) -> bool {
         self.kind().map_or_else(

@@ -1,5 +1,6 @@
 //! Tables: rows, filters, sorting and rendering. The columns of each kind are in `tui::kinds`.
 
+pub(super) mod added;
 pub(super) mod data;
 pub(super) mod filter;
 pub(super) mod id;

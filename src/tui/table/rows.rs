@@ -7,9 +7,10 @@
 pub(super) mod diff;
 mod order;
 
-use std::{any::Any, sync::Arc};
+use std::{any::Any, collections::BTreeMap, sync::Arc};
 
 use super::{
+    added::AddedColumns,
     data::TableData,
     filter::{Filter, Searched, cache::FilterCache},
     id::TableId,
@@ -55,6 +56,10 @@ pub(crate) trait Listing: Send {
     fn unfiltered(&self) -> usize;
     /// Returns the columns.
     fn columns(&self) -> Vec<Column>;
+    /// Replaces the added columns. The rows follow at the next refill.
+    fn set_added(&mut self, added: &AddedColumns);
+    /// Returns the key of each label, with the number of shown rows that have it.
+    fn label_keys(&self) -> BTreeMap<&str, usize>;
     /// Returns the object of the row at `at`.
     fn object(&self, at: usize) -> Option<ObjectRef>;
     /// Returns the type-erased entry at `at`.
@@ -95,7 +100,8 @@ impl<T> List<T> {
         Self {
             spec,
             fields: Fields {
-                fixed: spec.fields,
+                spec,
+                added: AddedColumns::default(),
                 inserted: None,
             },
             view,
@@ -248,6 +254,22 @@ impl<T: Send + Sync> Listing for List<T> {
 
     fn columns(&self) -> Vec<Column> {
         self.fields.columns()
+    }
+
+    fn set_added(&mut self, added: &AddedColumns) {
+        self.fields.added = added.clone();
+        self.order = Order::default();
+        self.filter_cache = FilterCache::default();
+    }
+
+    fn label_keys(&self) -> BTreeMap<&str, usize> {
+        let objects = self.shown.iter().map(|row| &*self.objects[*row as usize]);
+        let labels = objects.filter_map(self.spec.accessors.labels);
+        let mut counts = BTreeMap::new();
+        for (key, _) in labels.flat_map(|labels| labels.iter()) {
+            *counts.entry(&**key).or_default() += 1;
+        }
+        counts
     }
 
     fn object(&self, at: usize) -> Option<ObjectRef> {

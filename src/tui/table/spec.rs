@@ -2,7 +2,11 @@
 
 use std::{borrow::Cow, cmp::Ordering, sync::Arc};
 
-use super::{data::TableData, id::TableId};
+use super::{
+    added::{AddedColumns, label_cell},
+    data::TableData,
+    id::TableId,
+};
 use crate::{
     domain::{HasMeta, Labels, ObjectRef, Time},
     insight::capacity::Level,
@@ -306,19 +310,23 @@ impl<T> ColumnSpec<T> {
 /// Builds the cell of an object for the column with this index.
 pub(crate) type CellAt<T> = for<'s, 'a> fn(&'s TableData<'a>, &'a T, usize) -> Cell<'a>;
 
-/// The columns of a row list: those of its specification, and others after the first of them.
+/// The columns of a row list: those of its specification, others after the first of them, and the
+/// labels at the end.
 pub(super) struct Fields<T: 'static> {
-    pub fixed: &'static [ColumnSpec<T>],
+    pub spec: &'static TableSpec<T>,
+    pub added: AddedColumns,
     /// Columns that are known only at run time, and the function that builds their cells.
     pub inserted: Option<(Vec<Column>, CellAt<T>)>,
 }
 
 impl<T> Fields<T> {
     pub(super) fn columns(&self) -> Vec<Column> {
-        let mut fixed = self.fixed.iter().map(|field| &field.column);
+        let mut fixed = self.spec.fields.iter().map(|field| &field.column);
         let inserted = self.inserted.iter().flat_map(|(columns, _)| columns);
         let first = fixed.next().into_iter();
-        first.chain(inserted).chain(fixed).cloned().collect()
+        let mut columns = first.chain(inserted).chain(fixed).cloned().collect();
+        self.added.add_to(&mut columns);
+        columns
     }
 
     /// Builds the cell of an object in the column at `at`, if there is such a column.
@@ -333,7 +341,11 @@ impl<T> Fields<T> {
             Some((_, cell)) if at > 0 => return Some(cell(source, object, at - 1)),
             _ => at,
         };
-        Some((self.fixed.get(at)?.cell)(source, object))
+        if let Some(field) = self.spec.fields.get(at) {
+            return Some((field.cell)(source, object));
+        }
+        let key = self.added.labels.get(at - self.spec.fields.len())?;
+        Some(label_cell(key, (self.spec.accessors.labels)(object)))
     }
 }
 

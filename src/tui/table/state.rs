@@ -1,10 +1,14 @@
 //! State of a full-screen table: filter, sort order, cursor and marks.
 
-use std::{collections::BTreeSet, sync::Arc};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 use ratatui::layout::Rect;
 
 use super::{
+    added::AddedColumns,
     data::TableData,
     filter::{Filter, term::Incomplete},
     id::TableId,
@@ -48,6 +52,9 @@ pub(crate) struct TableScreen {
     pub resource: Option<Resource>,
     /// The label selector that the table was opened with, as typed and parsed.
     pub selector: Option<(String, Selector)>,
+    added: AddedColumns,
+    /// The labels that were typed after `-L`, until the kind is known under which they are remembered.
+    pub typed_labels: Option<Vec<String>>,
     list: Box<dyn Listing>,
     /// The objects of a table of containers, which the inventory does not have.
     containers: Vec<Arc<PodContainer>>,
@@ -97,6 +104,8 @@ impl TableScreen {
             scope: Vec::new(),
             resource: None,
             selector: None,
+            added: AddedColumns::default(),
+            typed_labels: None,
             list: row_list(view, false),
             containers: Vec::new(),
             records: Vec::new(),
@@ -136,7 +145,7 @@ impl TableScreen {
         }
     }
 
-    /// Returns an empty table of the same kind, with the same selector, filter and order.
+    /// Returns an empty table of the same kind, with the same selector, columns, filter and order.
     pub(crate) fn without_rows(&self) -> Self {
         let resource = self.resource.as_ref();
         let mut table = Self {
@@ -147,6 +156,7 @@ impl TableScreen {
             reverse: self.reverse,
             ..Self::new(self.view)
         };
+        table.set_added(self.added.clone());
         table.set_filter(&self.filter.text);
         table
     }
@@ -154,6 +164,36 @@ impl TableScreen {
     /// Replaces the list with one that has other columns.
     pub(super) fn replace_list(&mut self, list: Box<dyn Listing>) {
         self.list = list;
+        self.apply_columns();
+    }
+
+    pub(crate) const fn added(&self) -> &AddedColumns {
+        &self.added
+    }
+
+    /// Replaces the added columns. A table that was sorted by a removed one gets its default order.
+    pub(crate) fn set_added(&mut self, added: AddedColumns) {
+        let had_sort_column = self.sort_column().is_some();
+        self.added = added;
+        self.apply_columns();
+        if had_sort_column && self.sort_column().is_none() {
+            self.sort_by(None);
+        }
+    }
+
+    /// Returns the key of each label, with the number of shown rows that have it.
+    pub(crate) fn label_keys(&self) -> BTreeMap<&str, usize> {
+        self.list.label_keys()
+    }
+
+    fn sort_column(&self) -> Option<usize> {
+        let name = self.sort.as_deref()?;
+        self.columns().iter().position(|column| column.name == name)
+    }
+
+    /// Gives the list its added columns, and invalidates what depends on the columns.
+    fn apply_columns(&mut self) {
+        self.list.set_added(&self.added);
         (self.filter, _) = Filter::parse(&self.filter.text, &self.columns());
         self.built_from = None;
         self.invalidate_rows();
@@ -222,10 +262,7 @@ impl TableScreen {
             self.replace_list(row_list(self.view, self.is_brief));
         }
         let is_new_list = self.built_from.replace(versions).is_none();
-        let sort = self.sort.as_deref().and_then(|name| {
-            let columns = self.list.columns();
-            columns.iter().position(|column| column.name == name)
-        });
+        let sort = self.sort_column();
         let options = ListOptions {
             namespace,
             selector: self.selector.as_ref().map(|(_, selector)| selector),
@@ -392,11 +429,7 @@ impl TableScreen {
     /// Sorts by the next column. After the last one, returns to the default order.
     pub(super) fn sort_by_next(&mut self) {
         let columns = self.columns();
-        let at = self
-            .sort
-            .as_deref()
-            .and_then(|name| columns.iter().position(|column| column.name == name));
-        let next = at.map_or(0, |at| at + 1);
+        let next = self.sort_column().map_or(0, |at| at + 1);
         self.sort_by(columns.get(next).map(|column| &*column.name));
     }
 

@@ -1,6 +1,6 @@
 //! Actions on a table: namespace, filter, sort order and marks.
 
-use super::filter::term::Incomplete;
+use super::{added::AddedColumns, filter::term::Incomplete};
 use crate::tui::{
     app::{App, Screen},
     memory,
@@ -30,6 +30,17 @@ pub(crate) fn sort(app: &mut App, reverse: bool) {
         table.sort_by_next();
     }
     memory::note_order(app);
+}
+
+/// Changes the added columns of the table on the screen, and remembers them.
+pub(crate) fn change_columns(app: &mut App, change: impl FnOnce(&mut AddedColumns)) {
+    let Some(Screen::Table(table)) = app.stack.last_mut() else {
+        return;
+    };
+    let mut added = table.added().clone();
+    change(&mut added);
+    table.set_added(added);
+    memory::note_columns(app);
 }
 
 /// Marks the row of a table, or folds the branch of a tree.

@@ -46,7 +46,7 @@ const fn need_of(act: Act) -> Need {
         | MarkRange | Up | Down | PageUp | PageDown | Top | Bottom | SearchNext
         | SearchPrevious | Save | Copy | Logs => Need::Content,
         Change | Delete | Scale | Edit | Fix | Shell | Debug | Inside | PortForward | Reveal
-        | Pods | Evidence | Ask | OpenUrl | CopyUrl | UserCommand(_) => Need::Objects,
+        | Pods | Columns | Evidence | Ask | OpenUrl | CopyUrl | UserCommand(_) => Need::Objects,
         Quit | Suspend | Help | Back | NextPane | PreviousPane | Pane(_) | Left | Right
         | Filter | Command | Sort | Order | Reverse | Previous | Follow | Wrap | Timestamps
         | Container | WhatIf | Policy | Note | Halt | History | Side | Overview | Raw

@@ -101,6 +101,35 @@ async fn each_context_comes_back_as_it_was_left() {
     });
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn added_columns_come_back_until_they_are_removed() {
+    let world = World::open().await;
+    block_in_place(|| {
+        let mut screen = console(&world, &[]);
+        screen.resize(30, 120);
+        expect(&mut screen, ":serviceaccounts -L team\r", "TEAM");
+        expect(&mut screen, ":pods -n homer -L app\r", "APP");
+        expect(&mut screen, "+owner\r", "deploy/homer");
+        expect(&mut screen, "oapp\r", "by APP ↑");
+        quit(screen);
+
+        let mut screen = console(&world, &[]);
+        screen.resize(30, 120);
+        expect(&mut screen, "", "deploy/homer");
+        expect(&mut screen, "", "APP↑");
+        screen.send("+no added\r");
+        screen.wait_until("the usual columns", |text| {
+            !text.contains("APP") && !text.contains("OWNER")
+        });
+        expect(&mut screen, ":sa -A\r", "TEAM");
+        quit(screen);
+        let stored = fs::read_to_string(world.folder.path().join("redbutton/views.jsonl"));
+        let stored: Value = stored.unwrap().trim().parse().unwrap();
+        let expected = json!({"serviceaccounts": {"labels": ["team"], "owner": false}});
+        assert_eq!(stored["columns"], expected);
+    });
+}
+
 #[test]
 fn a_mistyped_subcommand_is_a_usage_error_with_a_suggestion() {
     let home = tempfile::tempdir().unwrap();

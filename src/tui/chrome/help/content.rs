@@ -71,6 +71,7 @@ fn applies(app: &App, act: Act, object: Option<&ObjectRef>) -> bool {
         (_, Some(Screen::Text(_) | Screen::Fix(_))) => Binding::of(act)
             .is_some_and(|binding| [key_scope(app), KeyScope::Everywhere].contains(&binding.place)),
         (Act::Side, Some(Screen::Table(table))) => table.has_room,
+        (Act::Columns, Some(Screen::Table(table))) => table.view.has_labels(),
         (Act::Overview | Act::Back, None) => false,
         (Act::Halt, _) => app.tray.running_count() > 0,
         (Act::Note, _) => app.has_progress_log,

@@ -16,6 +16,8 @@ pub(crate) struct FilterCache {
     pub(super) texts: SearchTexts,
     /// The terms that `results` holds for.
     terms: Vec<TermKey>,
+    /// The stamps of the searched columns that `texts` holds for.
+    stamps: Vec<Stamp>,
 }
 
 /// Identifies the results of a term.
@@ -32,6 +34,16 @@ impl FilterCache {
     pub(in crate::tui::table) fn apply(&mut self, diff: &Diff) {
         diff.apply_to_cache(&mut self.results);
         diff.apply_to_cache(&mut self.texts.spans);
+    }
+
+    /// Forgets all rows if a searched column depends on something that has changed.
+    pub(super) fn expire(&mut self, stamps: Vec<Stamp>) {
+        if self.stamps != stamps {
+            *self = Self {
+                stamps,
+                ..Self::default()
+            };
+        }
     }
 
     /// Makes room for `len` rows, and forgets the results that do not hold for these terms.

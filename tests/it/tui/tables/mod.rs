@@ -2,6 +2,7 @@
 
 use crate::common::{dump::now, render, screen};
 mod arguments;
+mod columns;
 mod contexts;
 mod pods;
 mod sticky;
