@@ -9,7 +9,7 @@ use crate::{
     context::Ctx,
     file_error::FileError,
     insight::diagnosis::{Runbook, Runbooks, fill},
-    journal::search,
+    journal::{ListedRecord, search},
     stores::journal,
     text::clean,
     text_file,
@@ -28,22 +28,26 @@ pub(super) struct Matches {
 
 /// Finds the lines that contain all of the words.
 pub(super) fn find(ctx: &Ctx, runbooks: &Runbooks, words: &str) -> Result<Matches, FileError> {
-    let journal = journal::of(ctx);
-    let entries = journal
-        .entries()
-        .map_err(|err| FileError::new(journal.path(), err))?;
-    let journal_lines: Vec<String> = entries
+    let journal_lines: Vec<String> = journal::list(ctx, None)?
         .iter()
-        .map(|record| {
+        .rev()
+        .map(|ListedRecord { record, notes, .. }| {
+            // a result that counts them needs no repetition
+            let notes = if record.result.contains(notes) {
+                ""
+            } else {
+                notes
+            };
             let fields = [
-                &record.at,
+                record.at.as_str(),
                 &record.context,
                 &record.command,
                 &record.reason,
                 &record.result,
+                notes,
             ];
             let present = fields.into_iter().filter(|field| !field.is_empty());
-            let present: Vec<&str> = present.map(String::as_str).collect();
+            let present: Vec<&str> = present.collect();
             present.join("  ").replace('\n', " ")
         })
         .collect();

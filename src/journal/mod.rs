@@ -18,7 +18,7 @@ pub(crate) use audit::{GLASS_CLOSED, GLASS_KEPT_OPEN};
 pub(crate) use auto_progress::{AutoProgress, NotAppended};
 pub(crate) use history::History;
 pub(crate) use in_flight::InFlight;
-pub(crate) use listed::ListedRecord;
+pub(crate) use listed::{FoldedRecords, ListedRecord};
 pub(crate) use progress_log::{ProgressLog, ProgressLogError, search};
 pub(crate) use registry::Approval;
 pub use registry::Registry;

@@ -1,7 +1,5 @@
 //! The configured journal, and its records as history, timeline entries and text.
 
-use std::collections::BTreeMap;
-
 use jiff::SignedDuration;
 
 use super::journal_format;
@@ -14,7 +12,7 @@ use crate::{
         diagnosis::Diagnosis,
         timeline::{ChangeKind, TimedChange},
     },
-    journal::{AutoProgress, EntryKind, History, Journal, ListedRecord, Record},
+    journal::{AutoProgress, EntryKind, FoldedRecords, History, Journal, ListedRecord, Record},
 };
 
 /// Returns the configured journal.
@@ -57,33 +55,17 @@ fn result_of<'r>(journal: &Journal, intent: &Record, outcome: Option<&'r Record>
     }
 }
 
-/// Returns the outcomes by change ID.
-fn outcomes(entries: &[Record]) -> BTreeMap<&str, &Record> {
-    let outcomes = entries
-        .iter()
-        .filter(|record| record.kind == EntryKind::Outcome);
-    outcomes
-        .map(|record| (record.id.as_str(), record))
-        .collect()
-}
-
 /// Returns the journal's changes to the objects of a context, for the timeline. An empty name
 /// selects all contexts.
 pub(crate) fn actions(ctx: &Ctx, context: &str) -> Vec<TimedChange> {
     // an unreadable journal is reported by the journal commands
     let journal = of(ctx);
     let entries = journal.entries().unwrap_or_default();
-    let outcome_by_id = outcomes(&entries);
     let mut out = Vec::new();
-    for intent in entries
-        .iter()
-        .filter(|record| record.kind == EntryKind::Intent)
-    {
-        let result = result_of(
-            &journal,
-            intent,
-            outcome_by_id.get(intent.id.as_str()).copied(),
-        );
+    let all = FoldedRecords::all(&entries).into_iter();
+    for change in all.filter(|folded| folded.first.kind == EntryKind::Intent) {
+        let intent = change.first;
+        let result = result_of(&journal, intent, change.outcome);
         let Ok(at) = intent.at.parse() else { continue };
         let is_here = context.is_empty() || intent.context.is_empty() || intent.context == context;
         for object in intent
@@ -113,7 +95,7 @@ pub(crate) fn actions(ctx: &Ctx, context: &str) -> Vec<TimedChange> {
     out
 }
 
-/// Lists all journal records, newest first, or only those that started at `started`.
+/// Lists all changes and other records, newest first, or only those that started at `started`.
 ///
 /// # Errors
 /// If the journal cannot be read.
@@ -122,33 +104,34 @@ pub(crate) fn list(ctx: &Ctx, started: Option<Time>) -> Result<Vec<ListedRecord>
     let entries = journal.entries();
     let entries = entries.map_err(|err| FileError::new(journal.path(), err))?;
     let is_selected = |record: &Record| started.is_none_or(|at| record.at.parse().ok() == Some(at));
-    let outcome_by_id = outcomes(&entries);
-    let listed = entries
-        .iter()
-        .rev()
-        .filter(|record| record.kind != EntryKind::Outcome && is_selected(record))
-        .map(|record| {
-            let outcome = outcome_by_id.get(record.id.as_str()).copied();
-            let result = match record.kind {
-                EntryKind::Intent => result_of(&journal, record, outcome),
-                _ => &record.result,
-            };
-            let took_ms = outcome.and_then(|outcome| outcome.took_ms);
-            ListedRecord {
-                page: journal_format::record(
-                    record,
-                    &journal_format::ChangeResult {
-                        text: result,
-                        took_ms,
-                    },
-                ),
-                record: Record {
-                    result: result.into(),
-                    ..record.clone()
-                },
-            }
-        });
-    Ok(listed.collect())
+    let all = FoldedRecords::all(&entries).into_iter().rev();
+    let selected = all.filter(|folded| is_selected(folded.first));
+    Ok(selected.map(|folded| listed(&journal, &folded)).collect())
+}
+
+fn listed(journal: &Journal, folded: &FoldedRecords<'_>) -> ListedRecord {
+    let notes = folded.count_notes();
+    let mut record = folded.first.clone();
+    match record.kind {
+        EntryKind::Intent => record.result = result_of(journal, &record, folded.outcome).into(),
+        // It stands for all notes of its ID.
+        EntryKind::Note if !notes.is_empty() => {
+            record.result = format!("journalled {notes}");
+            record.objects.clear();
+            record.plan.clear();
+        }
+        _ => {}
+    }
+    let result = journal_format::ChangeResult {
+        text: &record.result,
+        took_ms: folded.outcome.and_then(|outcome| outcome.took_ms),
+    };
+    ListedRecord {
+        page: journal_format::record(&record, &result) + &journal_format::noted(&folded.notes),
+        appendix: journal_format::notes(&folded.notes),
+        notes,
+        record,
+    }
 }
 
 /// Whether a journal object is the same in every context: a Proxmox VE guest, or an application
@@ -207,6 +190,44 @@ mod tests {
         assert_eq!(names_for("home"), ["plex", "210", "media"]);
         assert_eq!(names_for("work"), ["210", "media"]);
         assert_eq!(names_for(""), names_for("home"));
+    }
+
+    #[test]
+    fn the_manifests_of_kept_volumes_are_folded_into_their_change() {
+        let (folder, globals) = two_contexts("");
+        let mut ctx = Ctx::load(&globals, None).unwrap();
+        ctx.config.journal.dir = Some(folder.path().into());
+        let journal = of(&ctx);
+        let text = include_str!("../../tests/fixtures/compat/d292bc2b/journal/journal.jsonl");
+        std::fs::write(journal.path(), text).unwrap();
+        let listed = list(&ctx, None).unwrap();
+        let [keep] = &Vec::from_iter(listed.iter().filter(|one| !one.notes.is_empty()))[..] else {
+            panic!("expected one change with notes");
+        };
+        assert_eq!(keep.record.command, "redbutton volumes keep");
+        assert_eq!(keep.notes, "24 manifests");
+        let path = "/spec/nfs/path \"/mnt/tank/media\"";
+        assert!(keep.page.contains("pv/media-library") && !keep.page.contains(path));
+        assert!(ListedRecord::pages([*keep]).contains(path));
+        assert!(
+            listed
+                .iter()
+                .all(|one| !one.record.reason.contains("manifest"))
+        );
+
+        // manifests without an intent, and two notes of the user on one day
+        for (id, object) in [("7", "pv/a"), ("day", ""), ("7", "pv/b"), ("day", "")] {
+            let lines = Vec::from_iter(object.split_whitespace().map(String::from));
+            let note = Record {
+                objects: lines.clone(),
+                plan: lines,
+                ..Record::new(EntryKind::Note, id, "2027-01-01T00:00:00Z")
+            };
+            journal.append(&note).unwrap();
+        }
+        let later = list(&ctx, None).unwrap();
+        assert_eq!(later.len(), listed.len() + 3);
+        assert_eq!(later[2].record.result, "journalled 2 manifests");
     }
 
     #[test]

@@ -65,6 +65,35 @@ pub(super) fn record(record: &Record, result: &ChangeResult<'_>) -> String {
     page
 }
 
+/// Names the objects that a change has noted something about.
+pub(super) fn noted(notes: &[&Record]) -> String {
+    let line = |alike: &[&Record]| {
+        let objects = alike.iter().flat_map(|note| &note.objects);
+        let objects = objects.filter_map(|object| Some(object.split_once(" uid ")?.0));
+        format!(
+            "{}: {}",
+            alike[0].reason,
+            Vec::from_iter(objects).join(", ")
+        )
+    };
+    let groups = notes.chunk_by(|note, next| note.reason == next.reason);
+    let mut text = String::new();
+    push_field(&mut text, "notes", &Vec::from_iter(groups.map(line)));
+    text
+}
+
+/// Formats the notes of a change in full.
+pub(super) fn notes(notes: &[&Record]) -> String {
+    let mut text = String::new();
+    for note in notes {
+        text.push('\n');
+        push_field(&mut text, "note", std::slice::from_ref(&note.reason));
+        push_field(&mut text, "objects", &note.objects);
+        push_field(&mut text, "manifest", &note.plan);
+    }
+    text
+}
+
 /// Appends lines after their label, with continuation lines aligned.
 fn push_field(page: &mut String, label: &str, lines: &[String]) {
     let inset = if label.is_empty() { 2 } else { LABEL_WIDTH };

@@ -285,6 +285,7 @@ fn the_journal_and_progress_log_of_each_release_are_read_and_extended() {
         assert!(has_entries(entries), "{release}");
         let found = home.text(&format!("journal search -- {command}"));
         assert!(found.contains(command), "{found}");
+        assert!(!found.contains("manifest of a kept PV"), "{found}");
         let found = home.text("journal search printer");
         assert!(found.contains("PROGRESS.md"), "{found}");
 

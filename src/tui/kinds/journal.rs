@@ -54,6 +54,9 @@ pub(super) static RECORDS: TableSpec<ListedRecord> = TableSpec {
         .between(24, 60),
         ColumnSpec::<ListedRecord>::new("REASON", |_, listed| Cell::text(&*listed.record.reason))
             .between(14, 60),
+        ColumnSpec::<ListedRecord>::new("NOTES", |_, listed| Cell::text(&*listed.notes))
+            .between(12, 24)
+            .rank(2),
         ColumnSpec::<ListedRecord>::new("CONTEXT", |_, listed| Cell::text(&*listed.record.context))
             .between(7, 30)
             .rank(2),

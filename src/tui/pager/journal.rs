@@ -78,7 +78,8 @@ pub(crate) fn open_selected(app: &mut App) -> bool {
     let Some(listed) = table(app).and_then(TableScreen::record) else {
         return false;
     };
-    show(app, listed.record.at.parse().ok(), Some(&listed.page));
+    let text = ListedRecord::pages([&*listed]);
+    show(app, listed.record.at.parse().ok(), Some(&text));
     true
 }
 
