@@ -10,7 +10,12 @@ use super::{
     app::{App, Screen},
     navigation::close_screens,
     resources::{namespace, open::open},
-    table::{added::AddedColumns, id::TableId, state::TableScreen, update::{change_columns, set_namespace}},
+    table::{
+        added::AddedColumns,
+        id::TableId,
+        state::TableScreen,
+        update::{change_columns, set_namespace},
+    },
 };
 use crate::mask::Masked;
 use state::{Memory, MemoryChange, Remembered, SortOrder, push_history};

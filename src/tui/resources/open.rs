@@ -125,8 +125,14 @@ fn open_target(
         table.typed_labels.clone_from(&arguments.label_columns);
     }
     memory::apply_typed_labels(app);
-    if arguments.label_columns.as_ref().is_some_and(|keys| !keys.is_empty()) {
-        app.notify(format!("these columns are remembered: :{name} -L removes them"));
+    if arguments
+        .label_columns
+        .as_ref()
+        .is_some_and(|keys| !keys.is_empty())
+    {
+        app.notify(format!(
+            "these columns are remembered: :{name} -L removes them"
+        ));
     }
     set_filter(app, &arguments.filter());
     Ok(())

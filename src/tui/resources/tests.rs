@@ -9,7 +9,9 @@ use super::{
     update::on_reply,
 };
 use crate::{
-    domain::{ApiKind, Denial, Freshness, Key, Kind, KindStatus, Labels, Meta, Profile, ReadState, Time},
+    domain::{
+        ApiKind, Denial, Freshness, Key, Kind, KindStatus, Labels, Meta, Profile, ReadState, Time,
+    },
     inventory::{
         ColumnContent, ServerCell, ServerColumn, ServerRow, ServerTable, TableQuery, Update,
     },

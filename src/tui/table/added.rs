@@ -8,7 +8,7 @@ use crate::{domain::Labels, mask::mask_cell};
 /// The column that only a wide screen shows, unless it is added.
 pub(crate) const OWNER: &str = "OWNER";
 /// The width that an added column keeps when space is short.
-const MIN_WIDTH: u16 = 10;
+const MIN_WIDTH: u16 = 20;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
@@ -26,8 +26,18 @@ impl AddedColumns {
         }
     }
 
-    /// Adds them to the columns of a kind.
+    /// Adds them to the columns of a kind, of which only the texts that are always shown come before them.
     pub(super) fn add_to(&self, columns: &mut Vec<Column>) {
+        if *self == Self::default() {
+            return;
+        }
+        for column in columns.iter_mut() {
+            if column.right || column.rank > 0 {
+                column.essential = 0;
+                // they keep their order: the figures that were always shown, then the others
+                column.rank += u8::from(column.rank <= 1);
+            }
+        }
         if self.owner
             && let Some(owner) = columns.iter_mut().find(|column| column.name == OWNER)
         {

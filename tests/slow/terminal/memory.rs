@@ -106,7 +106,7 @@ async fn added_columns_come_back_until_they_are_removed() {
     let world = World::open().await;
     block_in_place(|| {
         let mut screen = console(&world, &[]);
-        screen.resize(30, 120);
+        screen.wait("lab-admin");
         expect(&mut screen, ":serviceaccounts -L team\r", "TEAM");
         expect(&mut screen, ":pods -n homer -L app\r", "APP");
         expect(&mut screen, "+owner\r", "deploy/homer");
@@ -114,7 +114,6 @@ async fn added_columns_come_back_until_they_are_removed() {
         quit(screen);
 
         let mut screen = console(&world, &[]);
-        screen.resize(30, 120);
         expect(&mut screen, "", "deploy/homer");
         expect(&mut screen, "", "APP↑");
         screen.send("+no added\r");

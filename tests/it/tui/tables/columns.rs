@@ -4,7 +4,10 @@ use redbutton::internal::{sources::dump::read, tui::App};
 use serde_json::{Value, json};
 
 use super::{assert_shows, shown};
-use crate::common::screen::{app_on, press, theme};
+use crate::common::{
+    render::drawn,
+    screen::{app, app_on, press, theme},
+};
 
 /// Returns an object whose controller is `KIND/NAME`, if that is not empty.
 fn object(api_version: &str, kind: &str, name: &str, owner: &str, labels: &Value) -> Value {
@@ -30,21 +33,43 @@ fn shop() -> App {
     let pod = |name, owner, labels: Value| object("v1", "Pod", name, owner, &labels);
     let instance = "VirtualMachineInstance";
     app_with(&[
-        pod("pod-a", "ReplicaSet/web-1", json!({"tier": "front", "shard": "10"})),
-        pod("pod-b", "Job/export-1", json!({"tier": "batch", "shard": "9"})),
-        pod("pod-c", "VirtualMachineInstance/win", json!({"shard": "11"})),
-        pod("pod-d", "StatefulSet/db", json!({"shard": "12", "password": "Made4Up5"})),
+        pod(
+            "pod-a",
+            "ReplicaSet/web-1",
+            json!({"tier": "front", "shard": "10"}),
+        ),
+        pod(
+            "pod-b",
+            "Job/export-1",
+            json!({"tier": "batch", "shard": "9"}),
+        ),
+        pod(
+            "pod-c",
+            "VirtualMachineInstance/win",
+            json!({"shard": "11"}),
+        ),
+        pod(
+            "pod-d",
+            "StatefulSet/db",
+            json!({"shard": "12", "password": "Made4Up5"}),
+        ),
         pod("pod-e", "ReplicaSet/unread-1", json!({"shard": "13"})),
         object("apps/v1", "ReplicaSet", "web-1", "Deployment/web", none),
         object("batch/v1", "Job", "export-1", "CronJob/export", none),
-        object("kubevirt.io/v1", instance, "win", "VirtualMachine/win", none),
+        object(
+            "kubevirt.io/v1",
+            instance,
+            "win",
+            "VirtualMachine/win",
+            none,
+        ),
         object("apps/v1", "StatefulSet", "db", "Postgres/db", none),
     ])
 }
 
 /// Returns the last word of the header, and the name and the last word of each pod's row.
 fn last_column(app: &mut App) -> Vec<String> {
-    let shown = shown(app);
+    let shown = drawn(app, 80, 24);
     let rows = shown.lines().filter_map(|line| {
         let words = Vec::from_iter(line.trim_matches(['│', ' ']).split_whitespace());
         let name = words
@@ -121,6 +146,16 @@ fn the_owner_of_a_pod_is_its_workload() {
 }
 
 #[test]
+fn figures_make_room_for_added_columns() {
+    let mut app = app(false);
+    press(&mut app, ":pods -L app /nautobot-worker<enter>");
+    let narrow = drawn(&mut app, 80, 24);
+    assert!(narrow.contains(" nautobot-worker "), "{narrow}");
+    assert!(!narrow.contains("RESTARTS"), "{narrow}");
+    assert!(drawn(&mut app, 160, 24).contains("RESTARTS"));
+}
+
+#[test]
 fn every_kind_has_its_labels() {
     for (api_version, kinds) in [
         (
@@ -141,7 +176,8 @@ fn every_kind_has_its_labels() {
         for kind in kinds.split(' ') {
             let labels = json!({"a.example/team": "purple"});
             let mut app = app_with(&[object(api_version, kind, "one", "", &labels)]);
-            let name = kind.to_lowercase();
+            // `:namespace` chooses one
+            let name = kind.to_lowercase().replace("namespace", "namespaces");
             press(&mut app, &format!(":{name} -L a.example/team<enter>"));
             assert_shows(&mut app, &["TEAM", " purple"]);
         }
