@@ -18,7 +18,10 @@ use super::{
     diagnosis::{scan_state::ScanState, state::Guide},
     fix::state::Fix,
     forwards::state::Forward,
-    incidents::Tracker,
+    incidents::{
+        Tracker,
+        history::{self, HistoryRows},
+    },
     interactive::state::Interactive,
     keymap::Keymap,
     memory::state::{Memory, SortOrder},
@@ -189,6 +192,7 @@ pub(super) struct Derived {
     /// from.
     pub changes: Vec<Arc<TimedChange>>,
     changes_of: Option<(u64, Vec<ObjectRef>)>,
+    pub history: HistoryRows,
     /// Incremented on each update.
     generation: u64,
     /// The firing alerts with their incidents, if alerts were read.
@@ -473,6 +477,10 @@ impl App {
         let Some(mut screen) = self.stack.pop() else {
             return;
         };
+        let generation = self.derived.generation;
+        if history::update(self, &screen, generation) {
+            self.derived.generation += 1;
+        }
         if let Screen::Table(table) = &mut screen {
             if table.view == TableId::Timeline {
                 self.update_timeline(&table.scope);
@@ -564,6 +572,8 @@ impl App {
             resource: None,
             symptoms: &self.derived.totals.symptoms,
             changes: &self.derived.changes,
+            history: &self.derived.history.entries,
+            incident_log: Some(&self.incidents.log),
             namespace: self.namespace.as_deref(),
             findings: self
                 .policy_results

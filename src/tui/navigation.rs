@@ -6,6 +6,7 @@ use super::{
     channel::Job,
     detail::{Detail, shown_lines},
     diagnosis::scan::diagnose,
+    incidents::history,
     keymap::action::KeyScope,
     memory,
     modal::confirm::command,
@@ -178,7 +179,10 @@ pub(super) fn open(app: &mut App) {
     if is_incident {
         return diagnose(app);
     }
-    if journal::open_selected(app) || super::policy::groups::open_selected(app) {
+    if journal::open_selected(app)
+        || history::open_selected(app)
+        || super::policy::groups::open_selected(app)
+    {
         return;
     }
     if let Some(action) = journal::selected_action(app) {
@@ -219,11 +223,7 @@ fn open_object(app: &mut App) {
 pub(super) fn describe(app: &mut App) {
     let Some(object) = current(app) else { return };
     let detail = match app.stack.last() {
-        Some(Screen::Detail(detail))
-            if detail.object == object && detail.finding.is_none() && detail.alert.is_none() =>
-        {
-            None
-        }
+        Some(Screen::Detail(detail)) if detail.object == object && detail.shows_object() => None,
         Some(Screen::Text(_)) => None,
         Some(Screen::Table(table)) => table.detail(),
         _ => Some(Detail::new(object)),

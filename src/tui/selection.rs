@@ -3,6 +3,7 @@
 use super::{
     app::{App, Screen},
     diagnosis::rescue::Rescue,
+    incidents::history,
     overview,
 };
 use crate::domain::ObjectRef;
@@ -12,6 +13,7 @@ pub(crate) fn current(app: &App) -> Option<ObjectRef> {
     match app.stack.last() {
         None => overview::selected(app),
         Some(Screen::Table(table)) => table.object(),
+        Some(Screen::Detail(detail)) if detail.object == history::reference() => None,
         Some(Screen::Detail(detail)) => {
             let lines = detail.lines(&app.source());
             Some(

@@ -298,6 +298,9 @@ fn on_key(app: &mut App, key: KeyEvent) {
     if app.help.is_some() {
         return help::key(app, key, bound);
     }
+    if let Some(job) = history::save_job(app, key) {
+        return app.outbox.push(job);
+    }
     if let Some(advice) = habits::advice(app, key, bound) {
         return app.notify(advice);
     }

@@ -38,8 +38,8 @@ use crate::{
 };
 
 /// Command-bar words that do not open a table.
-const COMMANDS: [&str; 10] = [
-    "ns", "ctx", "capacity", "logs", "journal", "history", "forwards", "requests", "help", "quit",
+const COMMANDS: [&str; 9] = [
+    "ns", "ctx", "capacity", "logs", "journal", "forwards", "requests", "help", "quit",
 ];
 
 /// Opens the input line.
@@ -309,7 +309,6 @@ pub(crate) fn command(app: &mut App, line: &str) {
         ("logs" | "log", _) => logs::command::run(app, rest),
         ("capacity", "") => capacity::refresh::open(app),
         ("capacity", _) => app.notify(":capacity takes no arguments"),
-        ("history", _) => crate::tui::incidents::history::open(app),
         ("journal", _) => journal::open(app, None),
         ("forwards" | "pf", _) => forwards::list::open(app),
         ("requests", _) => requests::list::open(app),

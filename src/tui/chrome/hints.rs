@@ -13,7 +13,7 @@ use crate::{
         assistant, checkout,
         diagnosis::{affected, state::Guide, steps},
         fix, forwards,
-        incidents::snooze,
+        incidents::{history, snooze},
         interactive::{self, state::Purpose},
         keymap::action::Act,
         modal::confirm::command,
@@ -91,6 +91,9 @@ fn applicable(app: &App) -> Vec<Hint> {
         }
         Some(Screen::Detail(detail)) => all
             .filter(|(act, _)| match act {
+                _ if detail.object == history::reference() => {
+                    *act == Act::Copy || !needs_object(*act)
+                }
                 Act::Mark => &*detail.object.kind == Kind::App.as_str(),
                 act => works(app, *act, &detail.object),
             })
@@ -390,6 +393,26 @@ const JOURNAL: &[Hint] = &[
     (Act::Back, "back"),
     (Act::Help, "keys"),
 ];
+const HISTORY: &[Hint] = &[
+    (Act::Open, "story"),
+    (Act::Filter, "filter"),
+    (Act::Diagnose, "diagnose"),
+    (Act::Timeline, "timeline"),
+    (Act::Sort, "sort"),
+    (Act::Back, "back"),
+    (Act::Save, "save"),
+    (Act::Side, "details"),
+    (Act::Help, "keys"),
+];
+const STORY: &[Hint] = &[
+    (Act::Open, "open object"),
+    (Act::Diagnose, "diagnose"),
+    (Act::Timeline, "timeline"),
+    (Act::Copy, "copy"),
+    (Act::Back, "back"),
+    (Act::Save, "save"),
+    (Act::Help, "keys"),
+];
 const RULES: &[Hint] = &[
     (Act::Open, "findings"),
     (Act::Filter, "filter all findings"),
@@ -456,11 +479,13 @@ fn of_screen(top: Option<&Screen>) -> &'static [Hint] {
         Some(Screen::Table(table)) => match table.view {
             TableId::Findings if table.finding().is_none() => RULES,
             TableId::Findings => FINDINGS,
+            TableId::History => HISTORY,
             TableId::Journal => JOURNAL,
             TableId::Incidents => INCIDENTS,
             _ => TABLE,
         },
         Some(Screen::Detail(detail)) if detail.finding.is_some() => FINDING,
+        Some(Screen::Detail(detail)) if detail.story.is_some() => STORY,
         Some(Screen::Detail(_)) => OBJECT,
         Some(Screen::Text(view)) if view.shows_templates() => TEMPLATES,
         Some(screen @ Screen::Text(_)) if command::is_running(screen) => OUTPUT,

@@ -23,7 +23,7 @@ pub(crate) struct Lines<'a> {
 }
 
 impl<'a> Lines<'a> {
-    pub(super) const fn new(source: &TableData<'a>) -> Self {
+    pub(crate) const fn new(source: &TableData<'a>) -> Self {
         Self {
             out: Vec::new(),
             inventory: source.inventory,

@@ -19,6 +19,7 @@ use crate::{
     text::clean,
     tui::{
         app::{App, Screen},
+        incidents::history::entry::HistoryEntry,
         kinds::{argocd::details::Details, shows_manifest, stored_fields},
         resources::state::Remote,
         table::data::TableData,
@@ -42,6 +43,8 @@ pub(super) struct Detail {
     pub finding: Option<Arc<Finding>>,
     /// The alert to show instead of the whole object.
     pub alert: Option<Arc<LinkedAlert>>,
+    /// The row of the history whose story is shown instead of the whole object.
+    pub story: Option<Arc<HistoryEntry>>,
     pub cursor: usize,
     pub offset: usize,
     /// Details from the Argo CD API, for an application.
@@ -62,6 +65,7 @@ impl Detail {
             object,
             finding: None,
             alert: None,
+            story: None,
             cursor: 0,
             offset: 0,
             details: Details::default(),
@@ -77,8 +81,17 @@ impl Detail {
         match (&self.finding, &self.alert) {
             (Some(finding), _) => finding.object.short(),
             (None, Some(linked)) => format!("alert {}", clean(linked.alert.name())),
-            (None, None) => self.object.to_string(),
+            (None, None) => match self.story.as_ref().map(|entry| entry.object()) {
+                Some(Some(object)) => format!("story · {}", object.short()),
+                Some(None) => "story".into(),
+                None => self.object.to_string(),
+            },
         }
+    }
+
+    /// Whether it shows the object itself, and not something about it.
+    pub(super) const fn shows_object(&self) -> bool {
+        self.finding.is_none() && self.alert.is_none() && self.story.is_none()
     }
 
     /// Folds or unfolds the branch at the cursor, or the branch that contains it.
@@ -126,6 +139,10 @@ impl Detail {
     /// Builds the lines from the current inventory.
     pub(super) fn lines(&self, source: &TableData<'_>) -> Vec<DetailLine> {
         let mut lines = Lines::new(source);
+        if let Some(entry) = &self.story {
+            lines.story(entry);
+            return lines.out;
+        }
         match (&self.finding, &self.alert) {
             (Some(finding), _) => lines.finding(finding),
             (None, Some(alert)) => lines.alert(alert),

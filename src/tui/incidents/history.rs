@@ -1,16 +1,38 @@
-//! The history of the incidents, and its wording for the overview.
+//! The history of the incidents, and its wording for the overview. Its columns are in `tui::kinds`.
+
+pub(in crate::tui) mod entry;
+mod story;
+#[cfg(test)]
+mod tests;
+
+use std::sync::Arc;
+
+use crossterm::event::KeyEvent;
 
 use crate::{
     domain::{ObjectRef, Time, seconds_between},
-    insight::incidents::life::{Episode, MorningLine, NOT_WATCHED, morning_of_systems},
+    insight::incidents::life::{Episode, IncidentLog, MorningLine},
     tui::{
         app::{App, Screen},
-        pager::state::TextView,
+        channel::Job,
+        keymap::action::{Act, KeyScope},
+        navigation::open_view,
+        table::id::TableId,
     },
 };
+use entry::HistoryEntry;
 
 /// Seconds within which a time of day names one moment.
 const RECENT_SECS: i64 = 20 * 3600;
+
+/// The rows of the history, while it is shown.
+#[derive(Default)]
+pub(crate) struct HistoryRows {
+    /// Newest first.
+    pub entries: Vec<Arc<HistoryEntry>>,
+    /// The tick and the version of the derived data that they were built at.
+    built: Option<(Time, u64)>,
+}
 
 /// The pseudo object of the rows that lead to the history.
 pub(crate) fn reference() -> ObjectRef {
@@ -26,10 +48,6 @@ pub(crate) fn clock(app: &App, at: Time, beside: Time) -> String {
         "%b %d %H:%M"
     })
     .to_string()
-}
-
-fn period(app: &App, [from, to]: [Time; 2]) -> String {
-    format!("{}–{}", clock(app, from, app.now), clock(app, to, from))
 }
 
 /// Puts the times of a line before its sentence. Those of the last hours need no day.
@@ -52,13 +70,18 @@ pub(crate) fn timed(app: &App, line: &MorningLine) -> String {
 
 /// Says how often it has come, and what ended it the last time.
 pub(crate) fn recurrence(app: &App, episode: &Episode) -> Option<String> {
-    let (count, change) = app.incidents.log.recurrence(episode)?;
+    recurrence_in(&app.incidents.log, episode)
+}
+
+fn recurrence_in(log: &IncidentLog, episode: &Episode) -> Option<String> {
+    let (count, change) = log.recurrence(episode)?;
     Some(format!(
         "{count} times in 7 days, last ended {}",
         ending(change)
     ))
 }
 
+/// Others can change a cluster unseen, so nothing is said to have ended by itself.
 fn ending(change: Option<&str>) -> String {
     change.map_or_else(
         || "with no change seen".into(),
@@ -66,97 +89,60 @@ fn ending(change: Option<&str>) -> String {
     )
 }
 
-/// Says how an episode has ended, and what shows that.
-fn outcome(app: &App, episode: &Episode, end: Time) -> String {
-    let mut text = episode.outcome().to_owned();
-    if episode.observed_end().is_none() {
-        text += &format!(" within {}", period(app, [episode.seen, end]));
-    }
-    if let Some(change) = &episode.ended_after {
-        text += &format!(" after {change}");
-    }
-    if !episode.evidence.is_empty() {
-        text += &format!(": {}", episode.evidence);
-    }
-    if episode.is_open_loss() {
-        text += " · not acknowledged";
-    }
-    text
-}
-
-fn describe(app: &App, episode: &Episode) -> String {
-    let began = clock(app, episode.began, app.now);
-    let (symbol, times, state) = match (episode.ended, episode.snoozed(app.now)) {
-        (Some(end), _) => {
-            let times = match episode.observed_end() {
-                Some(end) if seconds_between(episode.began, end) < 60 => began,
-                Some(end) => period(app, [episode.began, end]),
-                None => format!("{began}–?"),
-            };
-            (
-                episode.line_kind().symbol(),
-                times,
-                outcome(app, episode, end),
-            )
-        }
-        (_, Some(snooze)) => (
-            "z",
-            format!("since {began}"),
-            format!("snoozed, {}", snooze.reason),
-        ),
-        _ => (
-            if episode.critical { "✖" } else { "▲" },
-            format!("since {began}"),
-            episode
-                .tracking
-                .awaited
-                .clone()
-                .unwrap_or_else(|| "open".into()),
-        ),
-    };
-    let facts: Vec<String> = [episode.cause.clone(), state]
-        .into_iter()
-        .chain(recurrence(app, episode))
-        .collect();
-    format!(
-        "{symbol} {times}  {}\n  {}",
-        episode.headline(),
-        facts.join(" · ")
-    )
-}
-
 pub(crate) fn open(app: &mut App) {
-    let log = &app.incidents.log;
-    let episodes = log
-        .episodes
-        .iter()
-        .filter(|episode| !episode.merged)
-        .map(|episode| (episode.noticed, describe(app, episode)));
-    let mut entries: Vec<_> = episodes
-        .chain(
-            log.gaps()
-                .map(|gap| (gap[0], format!("? {}  {NOT_WATCHED}", period(app, gap)))),
-        )
-        .collect();
-    let since = log.last_look(app.now).unwrap_or(app.now);
-    let others = morning_of_systems(log, &app.inventory, [since, app.now]);
-    entries.extend(others.iter().map(|line| {
-        let text = format!("{} {}", line.kind.symbol(), timed(app, line));
-        (line.from.unwrap_or(since), text)
-    }));
-    entries.sort();
-    let start = log.watched.first().map_or_else(
-        || "Nothing has been watched yet.".into(),
-        |[at, _]| format!("The history begins at {}.", clock(app, *at, app.now)),
-    );
-    let text: Vec<String> = entries
-        .into_iter()
-        .rev()
-        .map(|(_, text)| text)
-        .chain([start])
-        .collect();
-    let mut view = TextView::new("history of incidents · newest first".into(), reference());
-    view.wrap = true;
-    view.set(&text.join("\n"));
-    app.stack.push(Screen::Text(view.into()));
+    open_view(app, TableId::History);
+}
+
+/// Builds the rows for a screen that shows them, unless they are from this tick and this
+/// `generation` of the derived data. Returns whether they have changed.
+pub(in crate::tui) fn update(app: &mut App, screen: &Screen, generation: u64) -> bool {
+    let is_shown = match screen {
+        Screen::Table(table) => table.view == TableId::History,
+        Screen::Detail(detail) => detail.story.is_some(),
+        _ => false,
+    };
+    if !is_shown || app.derived.history.built == Some((app.now, generation)) {
+        return false;
+    }
+    let entries = entry::all(app);
+    let rows = &mut app.derived.history;
+    let has_changed = rows.entries != entries;
+    rows.entries = entries;
+    rows.built = Some((app.now, generation + u64::from(has_changed)));
+    has_changed
+}
+
+/// Opens the story of the selected row. Returns whether the history is on the screen.
+pub(crate) fn open_selected(app: &mut App) -> bool {
+    let story = match app.stack.last() {
+        Some(Screen::Table(table)) if table.view == TableId::History => table.detail(),
+        _ => return false,
+    };
+    app.stack
+        .extend(story.map(|story| Screen::Detail(Box::new(story))));
+    true
+}
+
+/// Returns since when the console has watched the cluster.
+pub(crate) fn start(app: &App) -> Option<String> {
+    let [start, _] = app.incidents.log.watched.first()?;
+    Some(clock(app, *start, app.now))
+}
+
+/// Returns the job that saves the stories on the screen, if this is the key that saves a text.
+pub(crate) fn save_job(app: &App, key: KeyEvent) -> Option<Job> {
+    let act = app.keys.act(key, KeyScope::Lists);
+    if act.or_else(|| app.keys.act(key, KeyScope::Texts)) != Some(Act::Save) {
+        return None;
+    }
+    let entries = match app.stack.last()? {
+        Screen::Table(table) if table.view == TableId::History => {
+            Vec::from_iter((0..table.len()).filter_map(|at| table.history_entry_at(at)))
+        }
+        Screen::Detail(detail) => vec![detail.story.clone()?],
+        _ => return None,
+    };
+    let source = app.source();
+    let stories = Vec::from_iter(entries.iter().map(|entry| story::text(&source, entry)));
+    Some(Job::Save("incidents.txt".into(), stories.join("\n")))
 }

@@ -9,6 +9,7 @@ pub(super) mod argocd;
 mod cluster;
 mod columns;
 pub(super) mod containers;
+mod history;
 mod hosts;
 mod incidents;
 mod journal;
@@ -65,6 +66,7 @@ pub(super) fn row_list(view: TableId, is_brief: bool) -> Box<dyn Listing> {
         TableId::Symptoms => of(&incidents::SYMPTOMS, view),
         TableId::Alerts => of(&alerts::ALERTS, view),
         TableId::Timeline => of(&timeline::CHANGES, view),
+        TableId::History => of(&history::HISTORY, view),
         TableId::Journal => of(&journal::RECORDS, view),
         TableId::Findings if is_brief => of(&policy::RULES, view),
         TableId::Findings => of(&policy::FINDINGS, view),

@@ -118,7 +118,8 @@ fn detail_of(screen: &mut Screen) -> Option<&mut Detail> {
 /// Keeps the shown details current if the inventory lacks some of what they show. `table` is the
 /// position of the screen that they were opened from.
 fn follow_detail(app: &mut App, table: Option<usize>, tick: bool) {
-    let Some(object) = shown_detail(&mut app.stack).map(|detail| detail.object.clone()) else {
+    let detail = shown_detail(&mut app.stack).filter(|detail| detail.story.is_none());
+    let Some(object) = detail.map(|detail| detail.object.clone()) else {
         return;
     };
     let known = app.inventory.object(&object);

@@ -9,7 +9,7 @@ use crate::{
     insight::{
         alerts::LinkedAlert,
         capacity::{LossOutcome, NamespaceUse, NodeCapacity},
-        incidents::Incident,
+        incidents::{Incident, life::IncidentLog},
         policy::Finding,
         symptoms::Symptom,
         timeline::TimedChange,
@@ -17,7 +17,8 @@ use crate::{
     inventory::Inventory,
     journal::ListedRecord,
     tui::{
-        kinds::containers::PodContainer, policy::groups::FindingGroup, resources::state::Resource,
+        incidents::history::entry::HistoryEntry, kinds::containers::PodContainer,
+        policy::groups::FindingGroup, resources::state::Resource,
     },
 };
 
@@ -44,6 +45,9 @@ pub(crate) struct TableData<'a> {
     pub symptoms: &'a [Symptom],
     /// The changes of the open timeline, oldest first.
     pub changes: &'a [Arc<TimedChange>],
+    /// The rows of the history, while it is shown, and the log that they come from.
+    pub history: &'a [Arc<HistoryEntry>],
+    pub incident_log: Option<&'a IncidentLog>,
     /// The selected namespace, if any.
     pub namespace: Option<&'a str>,
     /// The policy findings, if their table is open.
@@ -74,6 +78,8 @@ impl<'a> TableData<'a> {
             resource: None,
             symptoms: &[],
             changes: &[],
+            history: &[],
+            incident_log: None,
             namespace: None,
             findings: &[],
             finding_groups: &[],

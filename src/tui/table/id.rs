@@ -13,6 +13,7 @@ pub(crate) enum TableId {
     Symptoms,
     Alerts,
     Timeline,
+    History,
     Journal,
     Findings,
     Pods,
@@ -54,6 +55,7 @@ const COMMAND_WORDS: &[(TableId, &[&str])] = &[
     (TableId::Symptoms, &["symptoms"]),
     (TableId::Alerts, &["alerts", "alert"]),
     (TableId::Timeline, &["timeline", "changes"]),
+    (TableId::History, &["history"]),
     (TableId::Findings, &["policy", "findings", "rules"]),
     (TableId::Pods, &["pods", "pod", "po"]),
     (TableId::Containers, &["containers", "container"]),
@@ -145,6 +147,7 @@ impl TableId {
             Self::Symptoms => "symptoms",
             Self::Alerts => "alerts",
             Self::Timeline => "timeline",
+            Self::History => "history",
             Self::Journal => "journal",
             Self::Findings => "policy",
             Self::Pods => "pods",
@@ -206,6 +209,7 @@ impl TableId {
             | Self::Symptoms
             | Self::Alerts
             | Self::Timeline
+            | Self::History
             | Self::Journal
             | Self::Findings
             | Self::Guests

@@ -65,7 +65,13 @@ pub(super) fn draw_table(
     };
     let drawn = head(frame, area, theme, table, &columns, &widths);
     for (at, row) in rows.iter().enumerate() {
-        let line = Line::from(spans(theme, table, row, &columns, &widths));
+        let line = Line::from(spans(
+            theme,
+            table,
+            (table.offset + at, row),
+            &columns,
+            &widths,
+        ));
         let y = area.y + 1 + u16::try_from(at).unwrap_or_default();
         let row_area = Rect {
             y,
@@ -195,14 +201,16 @@ fn aligned(text: &str, cells: usize, right: bool) -> String {
 fn spans(
     theme: &Theme,
     table: &TableScreen,
-    row: &Row<'_>,
+    (position, row): (usize, &Row<'_>),
     columns: &[Column],
     widths: &Widths,
 ) -> Vec<Span<'static>> {
     let (symbol, style) = if table.marked.contains(&row.object) {
         ("◆", theme.accent())
     } else {
-        theme.symbol(row.level)
+        let (symbol, style) = theme.symbol(row.level);
+        let entry = table.history_entry_at(position);
+        (entry.map_or(symbol, |entry| entry.symbol), style)
     };
     let mut spans = vec![Span::styled(format!("{symbol} "), style)];
     for (at, (cell, cells)) in row.cells.iter().zip(&widths.cells).enumerate() {
@@ -240,7 +248,10 @@ fn cell_spans(
 ) -> Vec<Span<'static>> {
     let text = match column.cut {
         Cut::End => fit(&cell.text, cells),
-        Cut::Middle => fit_name(&cell.text, cells),
+        Cut::Namespace if width(&cell.text) > cells => {
+            fit_name(cell.text.rsplit('/').next().unwrap_or_default(), cells)
+        }
+        Cut::Middle | Cut::Namespace => fit_name(&cell.text, cells),
     };
     let space = " ".repeat(cells.saturating_sub(width(&text)));
     let mut spans = Vec::with_capacity(2);

@@ -94,6 +94,8 @@ pub(crate) enum Cut {
     End,
     /// Removes the middle, because names with a common prefix differ at the end.
     Middle,
+    /// Removes the namespace of `NAMESPACE/NAME`, and then the middle.
+    Namespace,
 }
 
 /// Columns of this rank and above are details for wide screens; a bare word does not search them.
@@ -282,6 +284,11 @@ impl<T> ColumnSpec<T> {
 
     pub(crate) const fn middle(mut self) -> Self {
         self.column.cut = Cut::Middle;
+        self
+    }
+
+    pub(crate) const fn namespace_first(mut self) -> Self {
+        self.column.cut = Cut::Namespace;
         self
     }
 

@@ -23,6 +23,7 @@ use crate::{
     text::width,
     tui::{
         detail::Detail,
+        incidents::history::entry::HistoryEntry,
         kinds::{
             containers::{self, PodContainer},
             row_list, server_list,
@@ -378,8 +379,18 @@ impl TableScreen {
         self.list.entry_at(self.cursor)?.downcast().ok()
     }
 
+    /// Returns the entry of the row at `at`, if the rows are those of the history.
+    pub(crate) fn history_entry_at(&self, at: usize) -> Option<Arc<HistoryEntry>> {
+        self.list.entry_at(at)?.downcast().ok()
+    }
+
     /// Returns the details of the row under the cursor.
     pub(crate) fn detail(&self) -> Option<Detail> {
+        if let Some(entry) = self.history_entry_at(self.cursor) {
+            let mut detail = Detail::new(self.list.object(self.cursor)?);
+            detail.story = Some(entry);
+            return Some(detail);
+        }
         let mut detail = Detail::new(self.object()?);
         detail.finding = self.finding();
         detail.alert = self.alert();
@@ -464,8 +475,12 @@ impl TableScreen {
         }
     }
 
-    /// Returns the object of the row at `at`. A record and a group of several findings have none.
+    /// Returns the object of the row at `at`. A record, a group of several findings and a row
+    /// of the history that is no incident have none.
     pub(super) fn object_at(&self, at: usize) -> Option<ObjectRef> {
+        if let Some(entry) = self.history_entry_at(at) {
+            return entry.object();
+        }
         let is_group = self
             .group_at(at)
             .is_some_and(|group| group.only().is_none());

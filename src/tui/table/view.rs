@@ -23,6 +23,7 @@ use crate::{
         alerts,
         app::{App, StartMode},
         detail, diagnosis,
+        incidents::history,
         keymap::action::Act,
         overview, policy,
         resources::{self, messages, state::Resource},
@@ -86,7 +87,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, table: &mut Tab
         let before = table.side.take();
         before
             .filter(|old| old.object == current.object && old.finding == current.finding)
-            .filter(|old| old.alert == current.alert)
+            .filter(|old| old.alert == current.alert && old.story == current.story)
             .unwrap_or_else(|| Box::new(current))
     });
     if let Some((side_area, detail)) = side.zip(table.side.as_mut()) {
@@ -281,6 +282,11 @@ fn title(app: &App, table: &TableScreen, freshness: &Freshness) -> String {
     let is_counted = table.unfiltered() > 0 || freshness.has_rows();
     let counts = match table.view {
         TableId::Incidents if table.filter.text.is_empty() => overview::counted(app),
+        TableId::History if table.filter.text.is_empty() => {
+            let entries = app.derived.history.entries.iter();
+            let incidents = entries.filter(|entry| entry.episode.is_some()).count();
+            Some(format!(" · {}", counted(incidents, "incident")))
+        }
         TableId::Findings if table.group_at(0).is_some() => Some(format!(
             " · {}",
             counted(app.source().findings.len(), "finding")
@@ -300,6 +306,7 @@ fn title(app: &App, table: &TableScreen, freshness: &Freshness) -> String {
         title.push_str(&format!(" · of {}", scope.join(" and ")));
     }
     match table.view {
+        TableId::History => title.extend(history::start(app).map(|at| format!(" · since {at}"))),
         TableId::Alerts => title.push_str(&alerts::status::counts(app)),
         TableId::Nodes | TableId::Pods | TableId::Containers | TableId::Namespaces => {
             title.extend(old_usage(&app.inventory, app.now).map(|age| format!(" · {age}")));
@@ -353,6 +360,12 @@ fn empty(app: &App, table: &TableScreen, freshness: &Freshness) -> String {
             "None of {} rows match the filter. Press {} to clear it.",
             table.unfiltered(),
             app.keys.key(Act::Back)
+        );
+    }
+    if table.view == TableId::History {
+        return history::start(app).map_or_else(
+            || "Nothing has been watched yet.".into(),
+            |at| format!("No incident was recorded since {at}, when the history begins."),
         );
     }
     if table.view == TableId::Alerts {

@@ -196,10 +196,9 @@ fn incident_does_not_end_while_its_pod_is_not_ready() {
     update(&mut app, Event::Tick(now() + Duration::from_secs(600)));
     press(&mut app, "H");
     let history = drawn(&mut app, 200, 60);
-    assert!(
-        history.contains("oom-killed · 0 of 1 pod ready"),
-        "{history}"
-    );
+    let facts = ["◌", "not yet", "oom-killed", "0 of 1 pod ready"];
+    let has_facts = |row: &str| facts.iter().all(|fact| row.contains(fact));
+    assert!(history.lines().any(has_facts), "{history}");
 }
 
 #[test]

@@ -95,19 +95,22 @@ fn the_morning_shows_what_came_healed_and_was_not_watched() {
     morning.wait("the console was not watching");
     wait_row(&mut morning, ["z ", "\"new disk on Friday\" until"]);
     wait_row(&mut morning, [OOM, "2 times in 7 days"]);
-    morning.send("H");
-    morning.wait("The history begins at");
+    // without the story of the selected row
+    morning.send("Hv");
+    wait_row(&mut morning, ["╭ history", " · since "]);
+    morning.wait_absent("╭ story");
     let history = morning.text();
-    assert_eq!(
-        history.matches("oom-killed · repaired").count(),
-        2,
-        "{history}"
-    );
-    assert_eq!(
-        history.matches("prometheus-data is full").count(),
-        1,
-        "{history}"
-    );
+    for (parts, rows) in [
+        (["oom-killed", " repaired "], 2),
+        (["prometheus-data", "is full"], 1),
+        (["prometheus-data", "snoozed"], 1),
+        (["the console was not watching", "unknown"], 1),
+    ] {
+        let has_parts = |row: &&str| parts.iter().all(|part| row.contains(part));
+        assert_eq!(history.lines().filter(has_parts).count(), rows, "{history}");
+    }
+    morning.send("/snoozed\r\r");
+    morning.wait("\"new disk on Friday\" until");
 }
 
 #[test]

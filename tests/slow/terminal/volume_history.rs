@@ -181,8 +181,8 @@ fn a_kept_volume_that_vanished_unseen_is_unknown_and_no_data_is_promised() {
     console.wait_until("its first comparison", |_| {
         shop.summary()["volumes_since"].is_null()
     });
-    console.send("H");
-    console.wait("pv-vanished · unknown");
+    console.send("H/cause:pv-vanished state:unknown\r");
+    console.wait("history · 1 of ");
 }
 
 #[test]

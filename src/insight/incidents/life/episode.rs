@@ -129,10 +129,10 @@ pub(crate) struct Episode {
     /// The PVCs whose data it has put at risk, each with its PV. Once it has ended, only those whose data
     /// was deleted.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub(super) volumes: BTreeMap<String, String>,
+    pub volumes: BTreeMap<String, String>,
     /// The PVCs that have lost or are losing a kept volume, each with that PV.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub(super) kept: BTreeMap<String, String>,
+    pub kept: BTreeMap<String, String>,
     /// The PVC whose volume was deleted, as it was last seen.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) last_pvc: Option<LastPvc>,
@@ -153,7 +153,7 @@ pub(crate) struct Episode {
     pub(super) proof: i64,
     /// The nodes that went down, if it is about that.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(super) nodes: Vec<String>,
+    pub nodes: Vec<String>,
     /// Whether those nodes restarted for an update.
     #[serde(default)]
     pub(super) is_update: bool,
@@ -443,7 +443,7 @@ impl Episode {
                 .unwrap_or_default()
     }
 
-    fn counted_title(&self) -> String {
+    pub(crate) fn counted_title(&self) -> String {
         let is_own_title = [" crashed", " failed", " restarted"]
             .iter()
             .any(|verb| self.title.ends_with(verb));

@@ -3,6 +3,7 @@
 use crate::tui::{
     app::Screen,
     keymap::{action::Act, defaults},
+    table::id::TableId,
 };
 
 /// A titled group of the help.
@@ -133,6 +134,13 @@ const CAPACITY: Topic = Topic {
         (Act::WhatIf, "what if more is added"),
         (Act::Filter, "filter the rows"),
         (Act::Save, "save the report"),
+    ]),
+};
+const HISTORY: Topic = Topic {
+    title: "History",
+    rows: Rows::Described(&[
+        (Act::Open, "its story, then its object"),
+        (Act::Save, "save the stories"),
     ]),
 };
 const DIAGNOSIS: Topic = Topic {
@@ -274,6 +282,7 @@ pub(super) const ALL: &[Topic] = &[
     COMMAND_BAR,
     TABLES,
     CAPACITY,
+    HISTORY,
 ];
 
 /// Returns the topics of a screen, its own first.
@@ -290,6 +299,9 @@ pub(super) fn of_screen(screen: Option<&Screen>) -> &'static [Topic] {
             SYMBOLS,
             COMMAND_BAR,
         ],
+        Some(Screen::Table(table)) if table.view == TableId::History => {
+            &[HISTORY, TABLE, INSPECT, GO_TO, GENERAL, FILTERS, SYMBOLS]
+        }
         Some(Screen::Table(_)) => &[
             TABLE, INSPECT, COMMANDS, CHANGE, CONNECT, GO_TO, GENERAL, FILTERS, SYMBOLS,
         ],

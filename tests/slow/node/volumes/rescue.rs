@@ -230,7 +230,7 @@ fn the_history_names_the_data_that_went_with_a_namespace() {
         app.hold_pod(false);
         app.written.wait_until_deleted();
         screen.wait(&format!("the data of PVC {name}/data was deleted"));
-        screen.send("H");
-        screen.wait("data-lost · lost");
+        screen.send(&format!("H/where:{name} cause:data-lost state:lost\r"));
+        screen.wait("history · 1 of ");
     });
 }
