@@ -78,6 +78,7 @@ fn repaired_by(entry: &HistoryEntry) -> String {
     };
     match (&episode.repaired_by, &episode.ended_after) {
         (Some(commit), _) => short_revision(commit),
+        _ if episode.is_maintenance() => "-".into(),
         _ if episode.ended.is_none() => "not yet".into(),
         _ if episode.line_kind() != LineKind::Recovered => "-".into(),
         (None, Some(change)) => {

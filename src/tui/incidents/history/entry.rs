@@ -42,6 +42,8 @@ impl HistoryEntry {
             (kind.symbol(), level, state, episode.evidence.clone())
         } else if let Some(snooze) = episode.snoozed(app.now) {
             open("z", Level::Off, "snoozed", &snooze.reason)
+        } else if episode.tracking.absent.is_none() && episode.is_maintenance() {
+            open("◌", Level::Off, "in progress", "")
         } else if episode.tracking.absent.is_none() && episode.critical {
             open("✖", Level::Critical, "open", "")
         } else if episode.tracking.absent.is_none() {
