@@ -9,8 +9,8 @@ use crate::{
     },
     gate::{
         ArgoWriter, ClientError, DryRun, Executor, Keeper, KubeWriter, NotKept, OperationPlan,
-        PveWriter, Running, SenderError, SilenceWriter, Stop, Target, Writer,
-        command::ClearedCommand, keep::KeepRules,
+        PveWriter, SenderError, SilenceWriter, Stop, Target, Writer, command::ClearedCommand,
+        keep::KeepRules,
     },
     inventory::KeepChoice,
     sources::{
@@ -116,14 +116,13 @@ impl WriteConnection {
     pub(crate) async fn start_maintenances(
         ctx: &Ctx,
         command: &ClearedCommand,
-        running: &Running,
     ) -> Result<(), DryRunError> {
         let Some(plan) = command.plan().filter(|plan| plan.starts_maintenance()) else {
             return Ok(());
         };
         let writer = kube_writer(ctx, &plan.context, Stop::default()).await;
         let writer = writer.map_err(WriterError::from)?;
-        let recorded = writer.start_maintenances(command, running).await;
+        let recorded = writer.start_maintenances(command).await;
         recorded.map_err(DryRunError::Failed)
     }
 }

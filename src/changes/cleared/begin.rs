@@ -26,7 +26,7 @@ pub(crate) async fn begin(
     }
     let running = cleared.begin(&executor(ctx, who)).await?;
     // Without its record, a drain only rings more.
-    if let Err(err) = WriteConnection::start_maintenances(ctx, cleared, &running).await {
+    if let Err(err) = WriteConnection::start_maintenances(ctx, cleared).await {
         tracing::warn!(%err, "the maintenance is not recorded");
     }
     Ok(running)

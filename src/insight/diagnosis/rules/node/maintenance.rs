@@ -15,7 +15,7 @@ use crate::{
                 scheduling,
             },
         },
-        maintenance::{Blocker, Maintenance},
+        maintenance::{Blocker, Maintenance, Record},
         upgrades::node_update::{self, REASON},
         vm_fate::{Disruption, Fate, fate},
     },
@@ -46,7 +46,8 @@ pub(super) fn report(cx: &mut Context<'_>, maintenance: &Maintenance<'_>) -> boo
     let node = maintenance.node;
     let object = node.reference();
     let path = format!("metadata.annotations[{}]", Node::MAINTENANCE);
-    let record = field(&object, &path, maintenance.record.with_reason("drained"));
+    let Record { since, reason, .. } = &maintenance.record;
+    let record = field(&object, &path, format!("since {since} {reason}").trim_end());
     let progress = maintenance.progress(inventory);
     cx.pass("the node is in maintenance", progress.clone());
     let mut is_blocked = false;
@@ -60,9 +61,12 @@ pub(super) fn report(cx: &mut Context<'_>, maintenance: &Maintenance<'_>) -> boo
             report_budget(cx, node, Some(pdb), vec![record.clone()]);
         }
     }
-    let finding = Finding::new(causes::NODE_MAINTENANCE, &object, confidence::STRONG)
-        .evidence([record])
-        .facts(&[("progress", &progress)]);
+    let cordon = field(&object, "spec.unschedulable", "true");
+    let values = Comparison::against(Some(&record), &cordon);
+    let finding = Finding::new(causes::NODE_MAINTENANCE, &object, confidence::CONFIRMED)
+        .evidence([record, cordon])
+        .facts(&[("progress", &progress)])
+        .confirmed_by(values);
     cx.report(finding);
     is_blocked
 }
