@@ -7,6 +7,7 @@ mod capacity;
 mod channel;
 mod checkout;
 mod chrome;
+mod consumers;
 mod detail;
 mod diagnosis;
 mod edit;

@@ -51,6 +51,9 @@ fn color<'de, D: serde::Deserializer<'de>>(from: D) -> Result<Color, D::Error> {
     text.parse().map_err(|_| serde::de::Error::custom(format!("invalid colour `{text}`: expected #rrggbb, a name such as light-red, or a number up to 255")))
 }
 
+/// Number of colours that a gauge or a chart has below its threshold.
+const SHADES: f64 = 12.0;
+
 const BUNDLED: [(&str, &str); 5] = [
     ("dark", include_str!("../../themes/dark.toml")),
     ("light", include_str!("../../themes/light.toml")),
@@ -202,9 +205,24 @@ impl Theme {
         }
     }
 
-    /// Style of the filled part of a bar: what is both requested and used.
-    pub fn bar(&self) -> Style {
-        self.fg(self.bar)
+    /// Style of a share in a gauge or a chart. It fades from `bar` to `good`, and is a warning from
+    /// the threshold on.
+    pub(super) fn load(&self, share: f64, threshold: f64) -> Style {
+        if share >= threshold {
+            return self.warning().add_modifier(Modifier::BOLD);
+        }
+        let (Color::Rgb(red, green, blue), Color::Rgb(to_red, to_green, to_blue)) =
+            (self.bar, self.good)
+        else {
+            return self.fg(self.bar);
+        };
+        let part = (share / threshold * SHADES).floor() / (SHADES - 1.0);
+        let mix = |from: u8, to: u8| (f64::from(from) * (1.0 - part) + f64::from(to) * part) as u8;
+        self.fg(Color::Rgb(
+            mix(red, to_red),
+            mix(green, to_green),
+            mix(blue, to_blue),
+        ))
     }
 
     /// Style of the part of a bar that is requested but not used.

@@ -3,10 +3,13 @@
 
 use std::{
     collections::BTreeMap,
+    sync::Arc,
     time::{Duration, Instant},
 };
 
-use super::{channel::Event, keeping::Seen, node_names::NodeNames, queue::EventSender};
+use super::{
+    channel::Event, consumers::Consumers, keeping::Seen, node_names::NodeNames, queue::EventSender,
+};
 use crate::{
     domain::{Profile, Text, Time},
     insight::{
@@ -31,6 +34,7 @@ pub(crate) struct Totals {
     pub nodes: Vec<capacity::NodeCapacity>,
     pub node_names: NodeNames,
     pub cluster: capacity::Cluster,
+    pub consumers: Arc<Consumers>,
     /// Why `nodes` and `cluster` lack the requests of some pods.
     pub uncounted_pods: Option<&'static str>,
     /// The sums of each namespace. They read every pod, so they are computed only on request.
@@ -78,6 +82,7 @@ impl Totals {
             profile: profile.clone(),
             now,
             backups: self.backups.clone(),
+            consumers: Arc::clone(&self.consumers),
             sums_namespaces: false,
         }
     }
@@ -89,6 +94,7 @@ pub(crate) struct TotalsJob {
     profile: Profile,
     now: Time,
     backups: CachedGaps,
+    consumers: Arc<Consumers>,
     sums_namespaces: bool,
 }
 
@@ -123,6 +129,7 @@ impl TotalsJob {
             cluster: capacity::cluster(inventory, profile, &nodes),
             node_names: NodeNames::new(&nodes),
             nodes,
+            consumers: self.consumers.updated(inventory, now),
             uncounted_pods: capacity::uncounted_pods(inventory),
             namespaces: self.sums_namespaces.then(|| {
                 let all = capacity::namespaces(inventory).into_iter();

@@ -27,8 +27,6 @@ use crate::{
 
 /// Maximum number of lines for an explanation below its application.
 const MAX_LINES: usize = 3;
-/// Maximum number of healthy applications that fill the room below the pushes.
-const MAX_HEALTHY: usize = 40;
 
 /// Builds the pane. It may take `free_rows` more than it needs, for explanations that do not fit
 /// beside their application.
@@ -92,19 +90,6 @@ pub(super) fn pane(app: &App, width: u16, mut free_rows: usize) -> Pane {
     }
     let mut others = super::pushes::lines(app, width.into());
     others.extend(clean_checkouts);
-    let calm = apps
-        .iter()
-        .filter(|application| !needs_attention(application))
-        .take(MAX_HEALTHY);
-    others.extend(calm.map(|application| {
-        PaneLine::plain(super::format::row(
-            &app.theme,
-            app.theme.symbol(Level::Ok),
-            Span::styled(display_name(app, application), app.theme.dim()),
-            &crate::domain::counted(application.resources.len(), "object"),
-            width.into(),
-        ))
-    }));
     let spare = others.len();
     lines.extend(others);
     let mut facts = vec![crate::domain::counted(apps.len(), "app")];
@@ -251,7 +236,7 @@ fn lines_of(
         ),
         Span::styled(beside, app.theme.dim()),
     ]);
-    let mut lines = vec![PaneLine::about(line, object)];
+    let mut lines = vec![PaneLine::about(line, object).at(level)];
     lines.extend(below);
     lines
 }

@@ -23,17 +23,14 @@ pub(crate) struct Pane {
 }
 
 impl Pane {
-    /// Keeps the spare lines if all of them fit in `free_rows`, and drops them otherwise.
-    pub(super) fn settle_spare(&mut self, free_rows: usize) {
-        if self.spare > free_rows {
-            self.lines.truncate(self.lines.len() - self.spare);
-        }
-        self.spare = 0;
+    /// Returns the number of lines that are not spare.
+    pub(super) const fn required(&self) -> usize {
+        self.lines.len() - self.spare
     }
 
     /// Whether one of the lines that are always shown has a truncated text.
     pub(super) fn is_cut(&self) -> bool {
-        let mut required = self.lines.iter().take(self.lines.len() - self.spare);
+        let mut required = self.lines.iter().take(self.required());
         required.any(PaneLine::is_cut)
     }
 }
@@ -42,7 +39,7 @@ impl Pane {
 pub(crate) struct PaneLine {
     pub line: Line<'static>,
     pub object: Option<ObjectRef>,
-    /// For a pane that puts the problems among its different rows first.
+    /// Lines with a problem get their rows before the other lines of any pane.
     pub level: Level,
 }
 

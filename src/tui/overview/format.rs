@@ -8,14 +8,26 @@ use ratatui::{
 use crate::{
     domain::Freshness,
     insight::capacity::Level,
-    text::{fit, width as cells, wrap_within},
-    tui::{app::App, theme::Theme, widgets::fresh_message},
+    text::{fit, pad, percent, width as cells, wrap_within},
+    tui::{
+        app::App,
+        theme::Theme,
+        widgets::{fresh_message, meter},
+    },
 };
 
 /// Space between two columns.
 pub(super) const GAP: usize = 2;
 /// Width of the symbol before a line, and so the indent of the lines that continue it.
 pub(super) const INDENT: usize = 3;
+
+/// Width of the gauge of a VM or a guest.
+const METER: usize = 6;
+/// Width of what [`usage`] renders.
+pub(super) const USAGE: usize = 2 * (GAP + METER + " 100% of ".len()) + CORES + MEMORY;
+/// Widths of the size of a VM or a guest, as in `16c` and `512 Mi`.
+const CORES: usize = 3;
+const MEMORY: usize = 6;
 
 /// Appends a count to a title if the data has been loaded.
 pub(super) fn titled(name: &str, freshness: &Freshness, count: &str) -> String {
@@ -56,6 +68,33 @@ pub(super) fn column<T: AsRef<str>>(
         .max()
         .unwrap_or(0)
         .clamp(min, max)
+}
+
+/// Fills up spans with spaces to `width` cells.
+pub(super) fn padded(mut spans: Vec<Span<'static>>, width: usize) -> Vec<Span<'static>> {
+    let taken: usize = spans.iter().map(|span| cells(&span.content)).sum();
+    spans.push(Span::raw(" ".repeat(width.saturating_sub(taken))));
+    spans
+}
+
+/// Renders the cores and the memory of a VM or a guest, each after the share of it that is in use.
+pub(super) fn usage(
+    theme: &Theme,
+    is_running: bool,
+    resources: [(Option<f64>, &str); 2],
+) -> Vec<Span<'static>> {
+    let mut spans = Vec::new();
+    for ((share, size), width) in resources.into_iter().zip([CORES, MEMORY]) {
+        let mut used = vec![Span::raw(" ".repeat(GAP))];
+        if is_running {
+            used.extend(meter(theme, METER, share.unwrap_or(0.0)));
+            let figure = share.map_or_else(|| "   ?".into(), |share| percent(Some(share)));
+            used.push(Span::styled(format!(" {figure} of"), theme.dim()));
+        }
+        spans.extend(padded(used, GAP + METER + " 100% of ".len()));
+        spans.push(Span::styled(pad(size, width, true), theme.dim()));
+    }
+    spans
 }
 
 /// Aligns `left` and `right` on one line. If both do not fit, the last span on the left is

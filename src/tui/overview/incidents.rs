@@ -257,7 +257,7 @@ struct Block<'a> {
 }
 
 /// Renders the incidents, each with the objects that it blocks. Free rows go to the most severe
-/// first: for whole titles and what they block, then advice, whole evidence, and a blank line between incidents.
+/// first: for whole titles and what they block, then advice and whole evidence.
 fn incident_lines(
     app: &App,
     survey: &Scan,
@@ -307,47 +307,41 @@ fn incident_lines(
     let is_cut = |lines: &[PaneLine]| lines.iter().any(PaneLine::is_cut);
     for block in &mut blocks {
         if is_cut(&block.title) {
-            grow(&mut block.title, &mut free_rows, || {
-                title_of(block.incident, MAX_LINES)
+            grow(&mut block.title, &mut free_rows, |room| {
+                title_of(block.incident, room.min(MAX_LINES))
             });
         }
-        grow(&mut block.details, &mut free_rows, || {
+        grow(&mut block.details, &mut free_rows, |_| {
             details(app, survey, block.incident, (width, 1))
         });
     }
     for block in &mut blocks {
-        let whole = || advice(app, survey, block.incident, width);
+        let whole = |_| advice(app, survey, block.incident, width);
         grow(&mut block.advice, &mut free_rows, whole);
     }
     for block in blocks.iter_mut().filter(|block| is_cut(&block.details)) {
-        let whole = || details(app, survey, block.incident, (width, MAX_LINES));
+        let whole =
+            |room: usize| details(app, survey, block.incident, (width, room.min(MAX_LINES)));
         grow(&mut block.details, &mut free_rows, whole);
     }
-    let is_spaced = free_rows + 1 >= blocks.len();
-    let mut lines = Vec::new();
-    for block in blocks {
-        if is_spaced && !lines.is_empty() {
-            lines.push(PaneLine::plain(Line::default()));
-        }
-        lines.extend(
-            [block.title, block.details, block.advice]
-                .into_iter()
-                .flatten(),
-        );
-    }
-    lines
+    let parts = blocks.into_iter();
+    let parts = parts.flat_map(|block| [block.title, block.details, block.advice]);
+    parts.flatten().collect()
 }
 
-/// Replaces lines with their longer form if it fits in the free rows. If it does not, no rows are
-/// left for anything less important.
-fn grow(lines: &mut Vec<PaneLine>, free_rows: &mut usize, longer: impl FnOnce() -> Vec<PaneLine>) {
+/// Replaces lines with their longer form, if that fits. `longer` gets the number of lines that do.
+fn grow(
+    lines: &mut Vec<PaneLine>,
+    free_rows: &mut usize,
+    longer: impl FnOnce(usize) -> Vec<PaneLine>,
+) {
     if *free_rows == 0 {
         return;
     }
-    let longer = longer();
-    let left = (*free_rows + lines.len()).checked_sub(longer.len());
-    *free_rows = left.unwrap_or(0);
-    if left.is_some() {
+    let room = *free_rows + lines.len();
+    let longer = longer(room);
+    if let Some(left) = room.checked_sub(longer.len()) {
+        *free_rows = left;
         *lines = longer;
     }
 }
@@ -438,10 +432,14 @@ fn details(app: &App, survey: &Scan, incident: &Incident, size: (usize, usize)) 
         .episode(incident)
         .and_then(|episode| history::recurrence(app, episode))
         .unwrap_or(text);
+    let text = with_alert_count(app, incident, text);
+    if text.is_empty() && label.is_empty() {
+        return Vec::new();
+    }
     let dim = app.theme.dim();
     let lines = labelled(
         Span::raw(" ".repeat(INDENT)),
-        &Span::styled(with_alert_count(app, incident, text), dim),
+        &Span::styled(text, dim),
         Span::styled(label, dim),
         size,
     );

@@ -5,6 +5,7 @@ mod checkouts;
 pub(super) mod content;
 mod elsewhere;
 mod expiry;
+mod fill;
 mod format;
 mod incidents;
 mod keeping;
@@ -46,7 +47,7 @@ const PROXMOX: usize = 5;
 /// objects, so that invisible lines are not laid out.
 pub(super) fn pane(app: &App, number: usize, width: u16, limit: usize) -> Pane {
     match number {
-        NODES => nodes::pane(app, width, limit),
+        NODES => nodes::pane(app, width, limit, 0),
         INCIDENTS => incidents::pane(app, width, limit, 0),
         STORAGE => storage::pane(app, width, limit),
         ARGO_CD => argocd::pane(app, width, 0),
@@ -79,14 +80,19 @@ fn object_limit(app: &App, number: usize, height: u16) -> usize {
     app.cursors[number] + usize::from(height)
 }
 
-/// Returns the numbers of the panes that are shown. A system that is neither configured nor
-/// installed has none, but one that could not be read has.
+/// Returns the numbers of the panes that are shown. A system that is not configured, not
+/// installed or not in the dump has none, but one that could not be read has.
 pub(super) fn shown_panes(app: &App) -> Vec<usize> {
     let inventory = &app.inventory;
     let is_configured =
         |filter: SourceFilter| inventory.sources.keys().any(|id| filter(id).is_some());
     let may_have = |kind: Kind| {
-        inventory.has_cluster() && *inventory.freshness(kind) != Freshness::NotInstalled
+        let freshness = inventory.freshness(kind);
+        inventory.has_cluster()
+            && !matches!(
+                freshness,
+                Freshness::NotInstalled | Freshness::NotConfigured
+            )
     };
     let is_shown = |number: &usize| match *number {
         INCIDENTS => true,

@@ -4,7 +4,8 @@ use ratatui::text::{Line, Span};
 
 use super::{
     content::{Pane, PaneLine},
-    format::{GAP, INDENT, attention_order, column, tally},
+    fill::{FILL_WIDTH, Fill},
+    format::{GAP, INDENT, USAGE, attention_order, column, join_fitting, row, tally, usage},
     source_status, upgrades,
 };
 use crate::{
@@ -20,6 +21,8 @@ use crate::{
 
 /// Minimum pane width for showing the cores and memory of guests.
 const SHOW_SIZE_WIDTH: u16 = 62;
+/// The room that an address needs beside the usage of a guest.
+const ADDRESS: usize = 15;
 /// Width of a host's usage figure without its bar, as in `cpu   30%`.
 const SHARE: usize = 9;
 /// The label before a host's usage figures.
@@ -56,19 +59,23 @@ pub(super) fn pane(app: &App, width: u16) -> Pane {
     let names = column(guests.iter().map(|(_, guest)| &*guest.name), 6, 20);
     let statuses = column(guests.iter().map(|(_, guest)| guest.status_label()), 7, 14);
     let mut lines = source_status::pane_lines(app, source_status::proxmox, width);
-    let row = |(state, guest): &(&PveState, &Guest)| {
+    let guest_line = |(state, guest): &(&PveState, &Guest)| {
         line(app, state, guest, [ids, names, statuses], width)
     };
     let (failing, others) = guests
         .split_at(guests.partition_point(|(state, guest)| guest_level(state, guest) > Level::Ok));
-    lines.extend(failing.iter().map(row));
+    lines.extend(failing.iter().map(guest_line));
     lines.extend(hosts(app, width));
     // otherwise they are below the cluster's nodes
     if app.derived.totals.nodes.is_empty() {
         let updates = insight::upgrades::of_hosts(&app.inventory);
         lines.extend(upgrades::lines(app, &updates, width));
     }
-    lines.extend(others.iter().map(row));
+    lines.extend(others.iter().map(guest_line));
+    let required = lines.len();
+    let installations = app.inventory.proxmox.values();
+    let storages = installations.flat_map(|state| &state.storages);
+    lines.extend(storages.filter_map(|storage| healthy_storage_line(app, storage, width.into())));
     let (mark, empty) = state(app);
     Pane {
         title,
@@ -79,8 +86,8 @@ pub(super) fn pane(app: &App, width: u16) -> Pane {
                 .iter()
                 .map(|(state, guest)| guest_level(state, guest)),
         ),
+        spare: lines.len() - required,
         lines,
-        spare: 0,
         more: 0,
         empty,
     }
@@ -115,6 +122,7 @@ fn problem_line(app: &App, level: Level, text: &str, width: u16) -> PaneLine {
         Span::styled(format!(" {symbol} "), style),
         Span::styled(text, app.theme.level(level)),
     ]))
+    .at(level)
 }
 
 /// Renders a host and its resource usage.
@@ -136,7 +144,7 @@ fn host_line(app: &App, state: &PveState, node: &PveNode, width: u16) -> PaneLin
     ];
     if &*node.status != "online" {
         spans.push(Span::styled(node.status.to_string(), theme.level(level)));
-        return PaneLine::about(Line::from(spans), object);
+        return PaneLine::about(Line::from(spans), object).at(level);
     }
     // never truncate the figures: drop the bars first, then the version
     let used = if width < 45 { "" } else { USED };
@@ -162,7 +170,17 @@ fn host_line(app: &App, state: &PveState, node: &PveNode, width: u16) -> PaneLin
         let fits = GAP + text_width(&up) + 2 * cells <= left;
         spans.extend(fits.then(|| Span::styled(up, theme.dim())));
     }
-    PaneLine::about(Line::from(spans), object)
+    let cores = node.cores.map(|cores| format!("{cores}c"));
+    let size = Vec::from_iter(cores.into_iter().chain(node.memory_max.map(bytes))).join(" ");
+    let load = node.load.first().map(|load| format!("load {load}"));
+    let taken: usize = spans.iter().map(Span::width).sum();
+    let room = usize::from(width).saturating_sub(taken + GAP);
+    let facts = join_fitting(std::iter::once(size).chain(load), room);
+    spans.push(Span::styled(
+        format!("  {}", fit(&facts, room)),
+        theme.dim(),
+    ));
+    PaneLine::about(Line::from(spans), object).at(level)
 }
 
 /// Renders the usage of one host resource, with a bar `cells` wide.
@@ -197,6 +215,30 @@ fn storage_line(app: &App, storage: &PveStorage, width: u16) -> Option<PaneLine>
         qualified_name(app, &storage.host, &storage.node)
     );
     Some(problem_line(app, level, &text, width))
+}
+
+/// Renders how full a storage is that needs no attention.
+fn healthy_storage_line(app: &App, storage: &PveStorage, width: usize) -> Option<PaneLine> {
+    let theme = &app.theme;
+    let (_, level) = storage_fill(&app.profile, storage);
+    let size = storage.used.zip(storage.total)?;
+    if level != Level::Ok {
+        return None;
+    }
+    let name = format!("storage {}", storage.name);
+    let place = qualified_name(app, &storage.host, &storage.node);
+    let fill = Fill::of(&name, level, size);
+    Some(PaneLine::plain(if width >= FILL_WIDTH {
+        let remark = if storage.shared {
+            "shared"
+        } else {
+            place.as_str()
+        };
+        fill.line(app, Span::styled(remark, theme.dim()), width)
+    } else {
+        let name = Span::styled(format!("{name} on {place}"), theme.dim());
+        row(theme, theme.symbol(level), name, &fill.amount, width)
+    }))
 }
 
 /// Returns the marker for the title, and the text to show if there are no guests.
@@ -235,12 +277,6 @@ fn line(
     let cores = guest
         .cores
         .map_or_else(|| "-".into(), |cores| format!("{cores:.0}c"));
-    // in a narrow pane, the address of a guest matters more than its size
-    let size = if width < SHOW_SIZE_WIDTH {
-        String::new()
-    } else {
-        format!("{}{}", pad(&cores, 5, true), pad(&memory, 8, true))
-    };
     let several = app.inventory.proxmox.len() > 1;
     let installation = if several {
         format!("  {}", pad(host, 14, false))
@@ -248,13 +284,26 @@ fn line(
         String::new()
     };
     let columns = INDENT + ids + names + statuses + 3 * GAP;
-    let rest = usize::from(width).saturating_sub(columns + size.len() + text_width(&installation));
+    let room = usize::from(width).saturating_sub(columns + text_width(&installation));
+    // in a narrow pane, the address of a guest matters more than its size
+    let size = if room >= USAGE + ADDRESS {
+        let used_memory = used_fraction(guest.memory, guest.memory_max);
+        let is_running = matches!(guest.state(), GuestState::Running);
+        let resources = [(guest.cpu, cores.as_str()), (used_memory, memory.as_str())];
+        usage(theme, is_running, resources)
+    } else if width >= SHOW_SIZE_WIDTH {
+        let size = format!("{}{}", pad(&cores, 5, true), pad(&memory, 8, true));
+        vec![Span::styled(size, theme.dim())]
+    } else {
+        Vec::new()
+    };
+    let rest = room.saturating_sub(size.iter().map(Span::width).sum());
     let tail_style = if level == Level::Ok {
         theme.dim()
     } else {
         theme.level(level)
     };
-    let line = Line::from(vec![
+    let mut spans = vec![
         Span::styled(format!(" {symbol} "), style),
         Span::styled(pad(&guest.id.to_string(), ids + GAP, false), theme.dim()),
         Span::styled(
@@ -265,16 +314,13 @@ fn line(
             pad(guest.status_label(), statuses, false),
             theme.level(level),
         ),
-        Span::styled(format!("{installation}{size}"), theme.dim()),
-        Span::styled(
-            format!("  {}", fit(&tail(app, state, guest, rest), rest)),
-            tail_style,
-        ),
-    ]);
-    PaneLine::about(
-        line,
-        ObjectRef::new(guest.kind.as_str(), host, &guest.id.to_string()),
-    )
+        Span::styled(installation, theme.dim()),
+    ];
+    spans.extend(size);
+    let tail = fit(&tail(app, state, guest, rest), rest);
+    spans.push(Span::styled(format!("  {tail}"), tail_style));
+    let object = ObjectRef::new(guest.kind.as_str(), host, &guest.id.to_string());
+    PaneLine::about(Line::from(spans), object).at(level)
 }
 
 /// Returns a guest's problem, the address and uptime of a running one, or when and why it stopped.
@@ -302,8 +348,10 @@ fn tail(app: &App, state: &PveState, guest: &Guest, room: usize) -> String {
             let both = format!("{address:<15}  {up}");
             if both.len() <= room {
                 both
-            } else {
+            } else if address.len() <= room {
                 address.to_owned()
+            } else {
+                String::new()
             }
         }
         (_, Some(change)) => {

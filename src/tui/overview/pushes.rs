@@ -24,6 +24,9 @@ use crate::{
 
 const MAX_ROWS: usize = 24;
 
+/// Seconds for which a rollout is recent.
+const RECENT_SECS: i64 = 86_400;
+
 /// Seconds after a sync in which an incident that no commit is blamed for is shown beside it.
 const SOON_SECS: i64 = 600;
 
@@ -239,12 +242,15 @@ pub(super) fn lines(app: &App, width: usize) -> Vec<PaneLine> {
     lines.collect()
 }
 
+/// Renders the rollouts of the last day.
 pub(super) fn rollouts(app: &App, width: usize) -> Vec<PaneLine> {
+    let is_recent = |at: Time| seconds_between(at, app.now) < RECENT_SECS;
     let mut sets: Vec<_> = app
         .inventory
         .replica_sets
         .iter()
         .filter(|set| set.desired > 0 && app.shows_namespace(set.meta.namespace()))
+        .filter(|set| set.meta.created.time().is_some_and(is_recent))
         .collect();
     sets.sort_by_key(|set| Reverse(set.meta.created.time()));
     let lines = sets.into_iter().take(MAX_ROWS).filter_map(|set| {

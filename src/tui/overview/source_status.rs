@@ -6,6 +6,7 @@ use ratatui::text::Line;
 use super::content::PaneLine;
 use crate::{
     domain::{MissingRight, PveState, Text, Time},
+    insight::Level,
     inventory::{DumpSummary, SourceId, SourceState, SourceStatus},
     text::{age, clean, wrap_within},
     tui::{app::App, table::id::TableId},
@@ -167,7 +168,8 @@ fn problem_lines(
 /// Like [`lines`], but returns pane lines.
 pub(super) fn pane_lines(app: &App, filter: SourceFilter, width: u16) -> Vec<PaneLine> {
     let lines = lines(app, filter, width);
-    lines.into_iter().map(PaneLine::plain).collect()
+    let warning = |line| PaneLine::plain(line).at(Level::Warning);
+    lines.into_iter().map(warning).collect()
 }
 
 /// Returns a symbol and a message for each problem of a source.

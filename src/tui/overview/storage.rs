@@ -1,17 +1,18 @@
 //! The storage pane: usage by `StorageClass`, PVCs that are stuck or full, kept volumes whose PVC is
 //! gone, and backups.
 
-use std::sync::Arc;
+use std::{cmp::Reverse, sync::Arc};
 
 use ratatui::{style::Style, text::Span};
 
 use super::{
     content::{Pane, PaneLine},
-    format::{GAP, INDENT, column, empty_message, join_fitting, spread, tally, titled},
+    fill::{FILL_WIDTH, Fill},
+    format::{GAP, INDENT, column, empty_message, join_fitting, row, spread, tally, titled},
     trends::{forecast_brief, forecast_line, listed_forecasts},
 };
 use crate::{
-    domain::{Claim, CompactSort, Kind, ObjectRef, Store, Time, Volume, VolumeUsage, counted},
+    domain::{Claim, CompactSort, Key, Kind, ObjectRef, Store, Time, Volume, VolumeUsage, counted},
     insight::{
         capacity::{ClassUse, Level},
         trends::age_remark,
@@ -64,7 +65,6 @@ pub(super) fn pane(app: &App, width: u16, limit: usize) -> Pane {
                 .iter()
                 .map(|class| class_line(app, class, &columns, width)),
         );
-        lines.extend(backups(app, width));
         let stuck = claims
             .iter()
             .zip(&levels)
@@ -73,23 +73,42 @@ pub(super) fn pane(app: &App, width: u16, limit: usize) -> Pane {
             0..0,
             stuck.map(|(claim, level)| stuck_line(app, claim, width).at(*level)),
         );
-        lines.extend(released_lines(app, width));
-        lines.extend(super::keeping::lines(app, width));
         let forecasts = listed_forecasts(app);
-        lines.extend(forecasts.iter().map(|one| forecast_line(app, one, width)));
-
-        let (mut fullest, mut others) = by_fill(app);
-        let has_no_line = |usage: &&VolumeUsage| {
+        let (near, later): (Vec<_>, Vec<_>) = forecasts
+            .iter()
+            .map(|one| forecast_line(app, one, width))
+            .partition(|line| line.level > Level::Ok);
+        lines.extend(near);
+        let has_forecast = |claim: &Key| {
             let mut stores = forecasts.iter().map(|one| &one.store);
-            !stores.any(|store| matches!(store, Store::Claim(key) if *key == usage.claim))
+            stores.any(|store| matches!(store, Store::Claim(key) if key == claim))
         };
-        fullest.retain(has_no_line);
-        others.retain(has_no_line);
+        let (mut fullest, mut others) = by_fill(app);
+        fullest.retain(|usage| !has_forecast(&usage.claim));
+        others.retain(|usage| !has_forecast(&usage.claim));
         let line = |usage: &VolumeUsage| full_line(app, usage, width);
         lines.extend(fullest.into_iter().map(line));
-        lines.sort_by_key(|line| std::cmp::Reverse(line.level.max(Level::Ok)));
+        lines.extend(released_lines(app, width));
+        // Within a level, what has happened or soon will comes before these standing remarks.
+        lines.extend(backups(app, width));
+        lines.extend(super::keeping::lines(app, width));
+        lines.extend(later);
+        lines.sort_by_key(|line| Reverse(line.level.max(Level::Ok)));
         let required = lines.len();
         lines.extend(others.into_iter().take(limit).map(line));
+        let room = limit.saturating_sub(lines.len() - required);
+        if room > 0 {
+            let healthy = claims.iter().zip(&levels);
+            let mut unmeasured: Vec<&Claim> = healthy
+                .filter(|(_, level)| **level == Level::Ok)
+                .map(|(claim, _)| &***claim)
+                .filter(|claim| !inventory.volume_usage.contains_key(&claim.meta.key))
+                .filter(|claim| !has_forecast(&claim.meta.key))
+                .collect();
+            unmeasured.compact_sort_by_key(|claim| Reverse(claim.capacity));
+            let largest = unmeasured.into_iter().take(room);
+            lines.extend(largest.map(|claim| unmeasured_line(app, claim, width)));
+        }
         spare = lines.len() - required;
     }
     let mut brief = tally(&app.theme, levels.into_iter());
@@ -165,6 +184,25 @@ fn class_line(app: &App, class: &ClassUse, columns: &Columns, width: usize) -> P
     } else {
         level
     };
+    let object = ObjectRef::new("StorageClass", "", &class.class);
+    let claims = counted(class.claims, "PVC");
+    if width >= FILL_WIDTH {
+        let fill = Fill {
+            name: &class.class,
+            label: &class.modes,
+            level: worst,
+            share: class.share(),
+            amount: class.describe_amount(),
+        };
+        let remark = match class.unbound {
+            0 => {
+                let items = std::iter::once(claims).chain(traits(app, &class.class));
+                Span::styled(join_fitting(items, Fill::REMARK), theme.dim())
+            }
+            _ => Span::styled(pending(class).trim_start().to_owned(), theme.warning()),
+        };
+        return PaneLine::about(fill.line(app, remark, width), object).at(level);
+    }
     let (symbol, style) = theme.symbol(worst);
     let mut left = vec![
         Span::styled(format!(" {symbol} "), style),
@@ -192,21 +230,13 @@ fn class_line(app: &App, class: &ClassUse, columns: &Columns, width: usize) -> P
     left.push(Span::styled(text, theme.level(level)));
     // problems come first: a narrow pane drops the rest
     left.push(Span::styled(pending(class), theme.warning()));
-    let claims = match class.claims {
-        1 => "1 PVC".to_owned(),
-        many => format!("{many} PVCs"),
-    };
     let taken: usize = left.iter().map(|span| cells(&span.content)).sum();
     let items = std::iter::once(claims).chain(traits(app, &class.class));
     let details = join_fitting(items, width.saturating_sub(taken + 2));
     if !details.is_empty() {
         left.push(Span::styled(format!("  {details}"), theme.dim()));
     }
-    PaneLine::about(
-        spread(left, Vec::new(), width),
-        ObjectRef::new("StorageClass", "", &class.class),
-    )
-    .at(level)
+    PaneLine::about(spread(left, Vec::new(), width), object).at(level)
 }
 
 /// Returns the labels that distinguish a `StorageClass`.
@@ -343,11 +373,25 @@ fn full_line(app: &App, usage: &VolumeUsage, width: usize) -> PaneLine {
     let bounds = &app.profile.thresholds;
     let share = usage.share();
     let level = Level::of(share, bounds.storage_warning, bounds.storage_critical);
+    let name = usage.claim.to_string();
+    let object = Kind::Claim.at(&usage.claim);
+    let age = age_remark(usage.at, app.now);
+    if width >= FILL_WIDTH {
+        let claim = app.inventory.claims.get(&usage.claim);
+        let class = claim.and_then(|claim| claim.class_name());
+        let remark = match age.trim_start() {
+            "" => class.map_or("", |class| class),
+            age => age,
+        };
+        let fill = Fill::of(&name, level, (usage.used, usage.capacity));
+        let line = fill.line(app, Span::styled(remark, theme.dim()), width);
+        return PaneLine::about(line, object).at(level);
+    }
     let (symbol, style) = theme.symbol(level);
     let left = vec![
         Span::styled(format!(" {symbol} "), style),
-        Span::styled(usage.claim.to_string(), theme.name(level)),
-        Span::styled(age_remark(usage.at, app.now), theme.dim()),
+        Span::styled(name, theme.name(level)),
+        Span::styled(age, theme.dim()),
     ];
     let mut right = bar(
         theme,
@@ -364,7 +408,29 @@ fn full_line(app: &App, usage: &VolumeUsage, width: usize) -> PaneLine {
         format!(" of {:>6}", bytes(usage.capacity)),
         theme.dim(),
     ));
-    PaneLine::about(spread(left, right, width), Kind::Claim.at(&usage.claim)).at(level)
+    PaneLine::about(spread(left, right, width), object).at(level)
+}
+
+/// Renders a bound PVC whose usage is not known, with its size.
+fn unmeasured_line(app: &App, claim: &Claim, width: usize) -> PaneLine {
+    let theme = &app.theme;
+    let name = claim.meta.key.to_string();
+    let amount = format!("? of {}", claim.capacity.bytes());
+    let line = if width >= FILL_WIDTH {
+        let class = claim.class_name().map_or("", |class| class);
+        let fill = Fill {
+            name: &name,
+            label: "",
+            level: Level::Ok,
+            share: None,
+            amount,
+        };
+        fill.line(app, Span::styled(class, theme.dim()), width)
+    } else {
+        let name = Span::styled(name, theme.dim());
+        row(theme, theme.symbol(Level::Ok), name, &amount, width)
+    };
+    PaneLine::about(line, Kind::Claim.at(&claim.meta.key))
 }
 
 /// Renders the newest backup, and the number of PVCs with no backup or only an unproven one.

@@ -1,81 +1,26 @@
-//! The lines of the overview that show history: sparklines of nodes, and storage forecasts.
+//! The lines of the storage pane that say when something will be full.
 
-use ratatui::text::{Line, Span};
+use ratatui::text::Span;
 
 use super::{
     content::PaneLine,
-    format::{INDENT, spread},
+    fill::{FILL_WIDTH, Fill},
+    format::spread,
 };
 use crate::{
     domain::Store,
     insight::{
         Level,
-        capacity::NodeCapacity,
-        trends::{FillForecast, age_remark, node_load},
+        trends::{FillForecast, age_remark},
     },
-    text::{age, clean, pad, percent},
-    tui::{
-        app::App,
-        widgets::{peak, sparkline},
-    },
+    text::{clean, percent},
+    tui::app::App,
 };
 
-/// With more nodes than this, no screen has room for their sparklines.
-const MAX_NODES: usize = 32;
 /// Forecasts beyond this many days are only in the tables.
 const MAX_DAYS: f64 = 90.0;
 /// Number of forecasts that are listed even if they are no warning.
 const SOONEST: usize = 3;
-
-/// Renders a heading, then a line for each node: its name in the first
-/// `indent` cells, its CPU and memory in `column` cells each with their peaks, and their span.
-pub(super) fn sparklines(
-    app: &App,
-    name: impl Fn(&NodeCapacity) -> String,
-    indent: usize,
-    column: usize,
-) -> Vec<PaneLine> {
-    if app.derived.totals.nodes.len() > MAX_NODES {
-        return Vec::new();
-    }
-    let dim = app.theme.dim();
-    let mut has_history = false;
-    let mut lines = vec![PaneLine::plain(Line::styled(
-        format!("{}usage and peak", " ".repeat(indent)),
-        dim,
-    ))];
-    for capacity in &app.derived.totals.nodes {
-        let name = pad(&name(capacity), indent - INDENT, false);
-        let mut spans = vec![Span::styled(format!("   {name}"), dim)];
-        let node = app.inventory.nodes.find("", &capacity.node);
-        match node.and_then(|node| node_load(&app.inventory, node, column, app.now)) {
-            Some(load) => {
-                for shares in [&load.cpu, &load.memory] {
-                    // A level line would look like a full gauge.
-                    let line = sparkline(shares);
-                    let is_level = line
-                        .chars()
-                        .all(|cell| cell != ' ' && line.starts_with(cell));
-                    spans.push(Span::styled(
-                        if is_level {
-                            pad("steady", column, false)
-                        } else {
-                            line
-                        },
-                        dim,
-                    ));
-                    spans.push(Span::styled(format!(" {}  ", percent(peak(shares))), dim));
-                }
-                let span = age(Some(load.start), app.now);
-                spans.push(Span::styled(format!("{span:>7}"), dim));
-                has_history = true;
-            }
-            None => spans.push(Span::styled("no history", dim)),
-        }
-        lines.push(PaneLine::plain(Line::from(spans)));
-    }
-    if has_history { lines } else { Vec::new() }
-}
 
 fn visible(app: &App) -> impl Iterator<Item = &FillForecast> + Clone {
     let forecasts = app.derived.totals.forecasts.iter();
@@ -114,23 +59,34 @@ pub(super) fn forecast_line(app: &App, forecast: &FillForecast, width: usize) ->
     let share = share.or(Some(forecast.share()));
     let fill = Level::of(share, bounds.storage_warning, bounds.storage_critical);
     let level = fill.max(forecast.level());
-    let (symbol, style) = theme.symbol(level);
-    let left = vec![
-        Span::styled(format!(" {symbol} "), style),
-        Span::styled(name, theme.name(level)),
-    ];
     let age = measured.map_or_else(
         || forecast.age_remark(),
         |usage| age_remark(usage.at, app.now),
     );
     let summary = forecast.summary();
+    let object = forecast.object(&app.inventory);
+    if width >= FILL_WIDTH {
+        let growth = &forecast.growth;
+        let size = measured.map(|usage| (usage.used, usage.capacity));
+        let line = Fill::of(&name, level, size.unwrap_or((growth.used, growth.capacity))).line(
+            app,
+            Span::styled(summary + &age, theme.level(level)),
+            width,
+        );
+        return PaneLine::about(line, object).at(level);
+    }
+    let (symbol, style) = theme.symbol(level);
+    let left = vec![
+        Span::styled(format!(" {symbol} "), style),
+        Span::styled(name, theme.name(level)),
+    ];
     let text = if width < 50 {
         summary + &age
     } else {
         format!("{} used{age}, {summary}", percent(share).trim())
     };
     let right = vec![Span::styled(text, theme.level(level))];
-    PaneLine::about(spread(left, right, width), forecast.object(&app.inventory)).at(level)
+    PaneLine::about(spread(left, right, width), object).at(level)
 }
 
 #[cfg(test)]

@@ -46,6 +46,7 @@ pub(super) fn draw(
         (cursor + 2)
             .saturating_sub(visible)
             .min(pane.lines.len().saturating_sub(visible))
+            .min(cursor)
     });
     drawn.rows = rows(pane, offset, visible);
     for (line, content) in pane.lines.iter().enumerate().skip(offset).take(visible) {
@@ -84,8 +85,7 @@ pub(super) fn draw(
 
 /// Counts the objects below the visible lines. An object counts once, however many lines it takes.
 fn hidden(pane: &Pane, seen: usize) -> usize {
-    let needed = pane.lines.len() - pane.spare;
-    let below = pane.lines.iter().take(needed).skip(seen);
+    let below = pane.lines.iter().take(pane.required()).skip(seen);
     below.filter(|line| line.object.is_some()).count() + pane.more
 }
 

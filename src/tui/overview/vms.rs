@@ -4,10 +4,14 @@ use ratatui::text::{Line, Span};
 
 use super::{
     content::{Pane, PaneLine},
-    format::{GAP, INDENT, attention_order, column, empty_message, join_fitting, tally, titled},
+    format::{
+        GAP, INDENT, USAGE, attention_order, column, empty_message, join_fitting, tally, titled,
+        usage,
+    },
 };
 use crate::{
-    domain::{CompactSort, Conditions, Kind, Vm, Vmi},
+    domain::{CompactSort, Conditions, Kind, Quantity, Vm, Vmi},
+    insight::capacity::Compute,
     text::{bytes, fit_name, pad},
     tui::{app::App, kinds::VmStatus, resources::namespace, widgets::fresh_mark},
 };
@@ -40,7 +44,7 @@ pub(super) fn pane(app: &App, width: u16) -> Pane {
         .iter()
         .filter(|row| row.status.word == "Running")
         .count();
-    let widths = fitted_widths(&rows, width);
+    let widths = fitted_widths(app, &rows, width);
     let count = match rows.len() {
         0 if app.namespace.is_some() => "none here".to_owned(),
         0 => "none".to_owned(),
@@ -61,8 +65,8 @@ pub(super) fn pane(app: &App, width: u16) -> Pane {
 }
 
 /// Returns the widths of name, status, node and size. The status is never cut. Where room is short,
-/// the size is left out, and then the name and the node share what is left.
-fn fitted_widths(rows: &[VmRow<'_>], width: u16) -> [usize; 4] {
+/// the size loses its usage, then it is left out, and then the name and the node share what is left.
+fn fitted_widths(app: &App, rows: &[VmRow<'_>], width: u16) -> [usize; 4] {
     let name = column(rows.iter().map(|row| &**row.vm.meta.name()), 4, 24);
     let status = column(rows.iter().map(|row| row.status.word), 7, 24);
     let node = column(rows.iter().map(|row| row.node.as_str()), 4, 16);
@@ -70,6 +74,9 @@ fn fitted_widths(rows: &[VmRow<'_>], width: u16) -> [usize; 4] {
     let has_notes = rows.iter().any(|row| row.vmi.is_some());
     let notes = if has_notes { GAP + NOTE_WIDTH } else { 0 };
     let room = usize::from(width).saturating_sub(INDENT + status + 2 * GAP);
+    if app.derived.totals.consumers.is_measured && name + node + USAGE + notes <= room {
+        return [name, status, node, USAGE];
+    }
     if name + node + size + notes <= room {
         return [name, status, node, size];
     }
@@ -158,7 +165,7 @@ fn line(app: &App, row: &VmRow<'_>, widths: [usize; 4], width: u16) -> PaneLine 
     let (notes, has_warning) = notes(row.vm, row.vmi);
     let [name, status, node, size] = widths;
     let rest = usize::from(width).saturating_sub(INDENT + widths.iter().sum::<usize>() + 3 * GAP);
-    let line = Line::from(vec![
+    let mut spans = vec![
         Span::styled(format!(" {symbol} "), style),
         Span::styled(
             pad(&fit_name(row.vm.meta.name(), name), name + GAP, false),
@@ -169,17 +176,40 @@ fn line(app: &App, row: &VmRow<'_>, widths: [usize; 4], width: u16) -> PaneLine 
             theme.level(row.status.level),
         ),
         Span::styled(pad(&fit_name(&row.node, node), node, false), theme.dim()),
-        Span::styled(pad(&row.size, size, true), theme.dim()),
-        Span::styled(
-            format!("  {}", join_fitting(notes.into_iter(), rest)),
-            if has_warning {
-                theme.warning()
-            } else {
-                theme.dim()
-            },
-        ),
-    ]);
-    PaneLine::about(line, Kind::Vm.at(&row.vm.meta.key))
+    ];
+    spans.extend(size_column(app, row, size));
+    let style = if has_warning {
+        theme.warning()
+    } else {
+        theme.dim()
+    };
+    let notes = join_fitting(notes.into_iter(), rest);
+    spans.push(Span::styled(format!("  {notes}"), style));
+    PaneLine::about(Line::from(spans), Kind::Vm.at(&row.vm.meta.key)).at(row.status.row_level)
+}
+
+/// Renders the size of a VM and, in a column that is wide enough, what its pod uses of it.
+fn size_column(app: &App, row: &VmRow<'_>, width: usize) -> Vec<Span<'static>> {
+    let size = if width == USAGE {
+        app.inventory.vm_size(row.vm)
+    } else {
+        None
+    };
+    let Some(size) = size else {
+        return vec![Span::styled(pad(&row.size, width, true), app.theme.dim())];
+    };
+    let share = |resource: Compute, whole: Quantity| {
+        let consumers = &app.derived.totals.consumers;
+        consumers
+            .used_by_vm(&row.vm.meta.key, resource)?
+            .share_of(whole)
+    };
+    let cpu = share(Compute::Cpu, Quantity::whole(size.vcpus.into()));
+    let memory = share(Compute::Memory, size.memory);
+    let cores = format!("{}c", size.vcpus);
+    let bytes = size.memory.bytes();
+    let resources = [(cpu, cores.as_str()), (memory, bytes.as_str())];
+    usage(&app.theme, row.vmi.is_some(), resources)
 }
 
 #[cfg(test)]

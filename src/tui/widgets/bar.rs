@@ -1,8 +1,9 @@
 //! A gauge that shows two values and a threshold. Its glyphs are lower than a row, so that gauges
 //! in consecutive rows stay apart, and differ in shape, so that they need no colour.
 
-use ratatui::{style::Modifier, text::Span};
+use ratatui::text::Span;
 
+use super::runs;
 use crate::tui::theme::Theme;
 
 /// Renders a gauge: `■` is requested and used, `□` only requested, `▪` used beyond the request, `·`
@@ -22,27 +23,40 @@ pub(in crate::tui) fn bar(
     };
     let at = |share: f64| (share.clamp(0.0, 1.0) * f64::from(scale)).round() as u16;
     let mut shares = requested.into_iter().chain(used);
-    let (filled, idle) = if shares.any(|share| share >= threshold) {
-        let warning = theme.warning().add_modifier(Modifier::BOLD);
-        (warning, warning)
-    } else {
-        (theme.bar(), theme.bar_used())
+    let is_over = shares.any(|share| share >= threshold);
+    let warning = theme.load(threshold, threshold);
+    let idle = if is_over { warning } else { theme.bar_used() };
+    let filled = |cell: u16| {
+        if is_over {
+            warning
+        } else {
+            theme.load(f64::from(cell) / f64::from(scale), threshold)
+        }
     };
     let requested_cells = requested.or(used).map_or(0, at);
     let used_cells = used.or(requested).map_or(0, at);
     let cell = |cell: u16| match (cell < requested_cells, cell < used_cells) {
-        (true, true) => Span::styled("■", filled),
-        (true, false) => Span::styled("□", idle),
-        (false, true) => Span::styled("▪", filled),
-        (false, false) => Span::styled("·", theme.border(false)),
+        (true, true) => ('■', filled(cell)),
+        (true, false) => ('□', idle),
+        (false, true) => ('▪', filled(cell)),
+        (false, false) => ('·', theme.border(false)),
     };
     let mark = at(threshold);
     let below = (0..mark).map(cell);
     let above = (mark..scale).map(cell);
-    below
-        .chain([Span::styled("|", theme.dim())])
-        .chain(above)
-        .collect()
+    runs(below.chain([('|', theme.dim())]).chain(above))
+}
+
+/// Renders a gauge without a threshold, for what may be full without harm.
+pub(in crate::tui) fn meter(theme: &Theme, cells: usize, share: f64) -> Vec<Span<'static>> {
+    let filled = (share * cells as f64).round() as usize;
+    runs((0..cells).map(|cell| {
+        if cell < filled {
+            ('■', theme.load(cell as f64 / cells as f64, 1.0))
+        } else {
+            ('·', theme.border(false))
+        }
+    }))
 }
 
 #[cfg(test)]

@@ -1,6 +1,24 @@
 //! Draws one row of a table or a pane.
 
-use ratatui::{buffer::Buffer, layout::Rect, text::Line, widgets::Widget};
+use ratatui::{
+    buffer::Buffer,
+    layout::Rect,
+    style::Style,
+    text::{Line, Span},
+    widgets::Widget,
+};
+
+/// Joins neighbouring cells of the same style into spans.
+pub(crate) fn runs(cells: impl Iterator<Item = (char, Style)>) -> Vec<Span<'static>> {
+    let mut spans: Vec<Span<'static>> = Vec::new();
+    for (glyph, style) in cells {
+        match spans.last_mut() {
+            Some(last) if last.style == style => last.content.to_mut().push(glyph),
+            _ => spans.push(Span::styled(glyph.to_string(), style)),
+        }
+    }
+    spans
+}
 
 /// Draws a line into one row as ratatui does, but does not split ASCII text into graphemes, which
 /// would take a quarter of a frame's time.
@@ -34,7 +52,7 @@ pub(crate) fn draw_row(buffer: &mut Buffer, area: Rect, line: &Line<'_>) {
 #[cfg(test)]
 mod tests {
     use proptest::{collection::vec, prelude::*};
-    use ratatui::{style::Color, text::Span};
+    use ratatui::style::Color;
 
     use super::*;
 

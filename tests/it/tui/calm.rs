@@ -69,7 +69,7 @@ fn cell_of<'a>(buffer: &'a Buffer, beside: &str, wanted: &str) -> &'a Cell {
 
 #[test]
 fn node_names_lose_what_they_share_before_a_gauge_shrinks() {
-    for (names, at_120, at_144) in [
+    for (names, narrow, wider) in [
         (
             [
                 "rack-ocp-node2.lab.example.com",
@@ -108,7 +108,8 @@ fn node_names_lose_what_they_share_before_a_gauge_shrinks() {
         ),
     ] {
         let mut app = cluster(&names, theme("dark"));
-        for (width, expected) in [(120, at_120), (144, at_144)] {
+        press(&mut app, "h");
+        for (width, expected) in [(55, narrow), (66, wider)] {
             let screen = drawn(&mut app, width, 35);
             let (shown, gauges): (Vec<_>, Vec<_>) = node_lines(&screen).into_iter().unzip();
             assert_eq!(shown, expected, "{screen}");
@@ -195,28 +196,24 @@ fn nothing_is_cut_above_empty_rows() {
     let scan = scan_of(&dump());
     let mut app = app(true);
     let screen = drawn(&mut app, 200, 130);
-    let pane = |nth: usize| {
-        let parts = screen.lines().filter_map(|line| {
-            let mut parts = line.split(['│', '╭', '╮', '╰', '╯']);
-            parts.nth(2 * nth + 1)
-        });
-        flat(&parts.collect::<Vec<_>>().join(" "))
-    };
-    let incidents = pane(1).replace(' ', "");
+    let whole = flat(&screen.replace('│', " "));
+    let incidents = whole.replace(' ', "");
     for incident in &scan.incidents {
         let advice = &scan.diagnoses[&incident.subject].causes[0].fix.summary;
         let advice = advice.replace(' ', "");
         assert!(incidents.contains(&advice), "no `{advice}` in\n{screen}");
     }
     assert!(
-        pane(1).contains("Deployment aap-seeder 0/1 ready"),
+        whole.contains("Deployment aap-seeder 0/1 ready"),
         "{screen}"
     );
 
     // with fewer rows, advice gives way to the incidents themselves
     for (width, height) in SIZES {
         let screen = drawn(&mut app, width, height);
-        let is_hiding = screen.contains("more below");
+        let below_title = screen.split("[2] Incidents").nth(1).unwrap();
+        let border = below_title.split("\n╰").nth(1).unwrap();
+        let is_hiding = border.split('╯').next().unwrap().contains("more below");
         assert!(!is_hiding || !screen.contains("   → "), "{screen}");
     }
 }

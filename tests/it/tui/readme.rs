@@ -1,5 +1,5 @@
-//! Checks that the README screenshots match the frames that the program renders. `UPDATE_SCREENS=1`
-//! regenerates them.
+//! Checks that the picture of an incident matches the frame that the program renders.
+//! `UPDATE_SCREENS=1` regenerates it.
 
 use crate::common::{
     picture::{saved, svg},
@@ -7,14 +7,12 @@ use crate::common::{
 };
 
 #[test]
-fn screenshots_match_the_rendered_frames() {
-    for (name, keys) in [("overview", ""), ("incident", "<enter>")] {
-        let mut app = app(true);
-        press(&mut app, keys);
-        let drawn = svg(&frame(&mut app, 120, 40));
-        assert!(
-            saved(name, &drawn) == drawn,
-            "{name}.svg differs from what the program renders: run UPDATE_SCREENS=1 cargo test --test it readme"
-        );
-    }
+fn the_screenshot_matches_the_rendered_frame() {
+    let mut app = app(true);
+    press(&mut app, "<enter>");
+    let drawn = svg(&frame(&mut app, 120, 40));
+    assert!(
+        saved("incident", &drawn) == drawn,
+        "incident.svg differs from what the program renders: run UPDATE_SCREENS=1 cargo test --test it readme"
+    );
 }

@@ -18,6 +18,11 @@ fn unwatched(config: &str) -> Session {
     Session::with(config, &["--read-only"])
 }
 
+/// Makes room for the good news about volumes, which comes after all the faults of the lab.
+fn show_all_rows(session: &mut Session) {
+    session.screen.resize(120, 130);
+}
+
 fn guard(session: &Session) {
     succeeds(session, &["volumes", "guard", "--yes"]);
 }
@@ -70,6 +75,7 @@ fn its_outcome_counts_no_volumes_if_all_were_kept_before() {
 #[test]
 fn the_overview_installs_it_with_one_answer_and_stops_warning() {
     let mut session = Session::open("");
+    show_all_rows(&mut session);
     succeeds(&session, &["volumes", "keep"]);
     let screen = &mut session.screen;
     screen.wait("would come back");
@@ -103,6 +109,7 @@ fn the_console_keeps_a_new_volume_once_that_is_agreed_unless_it_is_read_only() {
     until_kept(&session, &first);
     let second = bind(&session, "second", json!({}));
     until_kept(&session, &second);
+    show_all_rows(&mut session);
     session.screen.wait("a deleted PVC would come back");
     assert!(session.journal().contains(name_of(&second)));
 }
@@ -111,6 +118,7 @@ fn the_console_keeps_a_new_volume_once_that_is_agreed_unless_it_is_read_only() {
 fn a_guard_in_the_cluster_is_the_agreement_on_another_machine_too() {
     let mut session = unwatched("");
     guard(&session);
+    show_all_rows(&mut session);
     session.screen.wait("new PVCs are guarded");
     fs::remove_dir_all(session.state.path().join("redbutton/keep-volumes")).unwrap();
     let pv = bind(&session, "notes", json!({}));

@@ -95,8 +95,9 @@ fn without_prometheus_own_samples_are_shown_with_their_span() {
             Event::Update(Box::new(Update::NodeUsage(vec![usage]))),
         );
     }
-    for (keys, span) in [("", "30m"), (":nodes\n\n", "measured here, last 30m")] {
+    for (keys, step) in [("", "⣀⣀"), (":nodes\n\n", "▁▁██")] {
         let shown = screen(&mut app, keys, (120, 40));
-        assert!(shown.contains(span) && shown.contains("▁▁██"), "{shown}");
+        assert!(shown.contains("measured here, last 30m"), "{shown}");
+        assert!(shown.contains(step), "{shown}");
     }
 }

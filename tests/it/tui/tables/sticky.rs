@@ -67,8 +67,10 @@ fn namespace_selection_applies_everywhere_and_is_shown_where_relevant() {
     let head = overview.lines().nth(1).unwrap();
     assert!(head.starts_with(" only monitoring"), "{overview}");
     assert!(overview.contains("prometheus-data"), "{overview}");
+    // A node is shared by all namespaces, so its pane has all its consumers.
+    let (_, below_nodes) = overview.split_once("[2] Incidents").unwrap();
     for other in ["media/overseerr", "keycloak", "win2022"] {
-        assert!(!overview.contains(other), "{other}: {overview}");
+        assert!(!below_nodes.contains(other), "{other}: {overview}");
     }
     for (view, is_shown) in [("blades", false), ("guests", false), ("pods", true)] {
         press(&mut app, &format!(":{view}<enter>"));
