@@ -191,7 +191,7 @@ fn click_focuses_a_pane() {
         .enumerate()
         .find(|(_, line)| line.contains("[5] VMs"))
         .unwrap();
-    let x = line.chars().take_while(|c| *c != '5').count();
+    let x = line.split("[5] VMs").next().unwrap().chars().count();
     update(
         &mut app,
         Event::Click(u16::try_from(x).unwrap(), u16::try_from(y).unwrap()),
