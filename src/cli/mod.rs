@@ -112,7 +112,7 @@ enum Command {
     /// List and show the known faults, or test your own descriptions
     #[command(subcommand)]
     Runbooks(runbooks::RunbooksCommand),
-    /// Show capacity; simulate new workloads or the loss of a node
+    /// Review capacity; simulate new workloads or the loss of a node
     Capacity(capacity::CapacityArgs),
     /// Recommend storage, scheduling or ingress, with a manifest
     Advise(advise::AdviseArgs),

@@ -1,18 +1,16 @@
 //! Reads requested by the UI: YAML, evidence, capacity, task logs and Argo CD application details.
 
-use std::{sync::Arc, time::Instant};
+pub(super) mod capacity;
 
 use super::lines::Lines;
 use crate::{
     assistant::collect::collect,
     context::{Ctx, backends},
-    domain::{Kind, ObjectRef, Text},
-    insight::capacity::CapacityOverview,
-    output::{self, forecasts::Forecasts},
+    domain::{ObjectRef, Text},
     snapshot::Snapshot,
     sources::{argocd, kube::KubeReader, proxmox},
     stores::runbooks::LazyRunbooks,
-    tui::{CapacityReport, Event, EventSender, LogFailure},
+    tui::{Event, EventSender, LogFailure},
 };
 
 pub(super) const NO_CLUSTER: &str = "not connected to a live cluster";
@@ -38,34 +36,6 @@ pub(super) async fn evidence(
         .map(Box::new)
         .ok_or_else(|| format!("{} has no diagnosis", object.short()));
     ui.send(Event::Evidence(result)).await.ok();
-}
-
-/// Builds the content of the capacity screen. Its simulations run on a blocking thread.
-pub(super) async fn capacity(ctx: Ctx, snapshot: Snapshot, ui: EventSender) {
-    let began = Instant::now();
-    let building = tokio::task::spawn_blocking(move || capacity_report(&ctx, &snapshot));
-    let result = building.await.unwrap_or_else(|err| Err(err.to_string()));
-    ui.send(Event::Capacity(result, began.elapsed())).await.ok();
-}
-
-fn capacity_report(ctx: &Ctx, snapshot: &Snapshot) -> Result<Arc<CapacityReport>, String> {
-    if let Some(reason) = snapshot.unread(&[Kind::Node, Kind::Pod]) {
-        return Err(reason);
-    }
-    let inventory = &snapshot.inventory;
-    let overview = CapacityOverview::of(inventory, &ctx.profile);
-    let forecasts = Forecasts::of(inventory, &ctx.profile, None, snapshot.now);
-    let text = output::capacity::overview(&overview, &forecasts, false);
-    let sentences = forecasts.sentences().into_iter();
-    let sentences = sentences
-        .map(|(level, text, about)| (level, text, about.map(|about| about.object(inventory))));
-    Ok(Arc::new(CapacityReport::new(
-        &overview,
-        &ctx.profile,
-        sentences.collect(),
-        output::reads::lines(inventory),
-        text + &output::reads::paragraph(inventory).unwrap_or_default(),
-    )))
 }
 
 pub(super) async fn app_details(

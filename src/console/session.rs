@@ -11,12 +11,13 @@ use super::{
     installations::{self, LastRead},
     keeping::ShownChoice,
     logs::LogSource,
+    reads::capacity::{CachedPast, Coverage},
     scan::Scanner,
 };
 use crate::{
     config::ProfileError,
     context::Ctx,
-    domain::{LogBook, Time},
+    domain::{Day, LogBook, Time},
     file_error::FileError,
     gate::Glass,
     inventory::{Inventory, Update},
@@ -26,7 +27,7 @@ use crate::{
         kube::{ConnectError, KubeReader, KubeSource, Preview, ReadMode},
         monitoring::Connector,
     },
-    stores::{approvals::approved, journal},
+    stores::{approvals::approved, capacity_log, journal},
     tui::{ContextSwitch, Event, EventSender},
 };
 
@@ -60,6 +61,9 @@ pub(super) struct Session {
     pub alertmanager: Option<Arc<Connector>>,
     pub keeping: ShownChoice,
     installations: LastRead,
+    pub capacity_past: Arc<Mutex<Option<CachedPast>>>,
+    /// What the last stored sample of capacity has covered.
+    sampled: Option<Coverage>,
 }
 
 impl Session {
@@ -70,6 +74,8 @@ impl Session {
             alertmanager: None,
             keeping: ShownChoice::default(),
             installations: LastRead::default(),
+            capacity_past: Arc::default(),
+            sampled: None,
             tasks: JoinSet::new(),
             dump_logs: Arc::new(logs.clone()),
             scanner: Arc::new(Mutex::new(Scanner::new(logs))),
@@ -141,6 +147,17 @@ impl Session {
                 inventory.clone(),
                 ui.clone(),
             ));
+        }
+    }
+
+    /// Stores the day's sample of capacity, and adds to it when another source has reported.
+    pub(super) fn record_capacity(&mut self, ctx: Ctx, inventory: &Inventory) {
+        let now = ctx.now();
+        let coverage = Coverage::of(inventory, Day::of(now));
+        if coverage.is_some() && coverage != self.sampled {
+            self.sampled = coverage;
+            let inventory = inventory.clone();
+            tokio::task::spawn_blocking(move || capacity_log::record(&ctx, &inventory, now));
         }
     }
 

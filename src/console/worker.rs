@@ -266,6 +266,7 @@ impl Worker {
             Job::Totals(job) => {
                 self.session
                     .follow_installations(&ctx, job.inventory(), &ui);
+                self.session.record_capacity(ctx, job.inventory());
                 self.session.read(job.run(ui));
             }
             Job::StoreIncidents(server, log) => drop(tokio::spawn(super::recent::store_incidents(
@@ -298,7 +299,9 @@ impl Worker {
             }
             Job::Capacity(inventory, now) => {
                 let snapshot = self.session.snapshot(&self.ctx, *inventory, now);
-                self.session.read(reads::capacity(ctx, snapshot, ui));
+                let past = self.session.capacity_past.clone();
+                self.session
+                    .read(reads::capacity::report(ctx, snapshot, past, ui));
             }
             Job::OpenUrl(url) => self.session.read(super::browser::open(url, ui)),
             Job::Resources(request) => {

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{Inventory, SourceStatus, change_detection::same_status};
+use super::{Inventory, SourceState, SourceStatus, change_detection::same_status};
 use crate::domain::{Alert, Text, UsageHistory};
 
 /// What is known from Prometheus and Alertmanager.
@@ -29,6 +29,15 @@ impl Monitoring {
         ];
         both.into_iter()
             .filter_map(|(server, status)| Some((server, status.as_ref()?)))
+    }
+
+    /// Whether Prometheus has answered its last poll.
+    pub(crate) fn is_prometheus_up(&self) -> bool {
+        let state = self.prometheus.as_ref().map(|status| &status.state);
+        matches!(
+            state,
+            Some(SourceState::Live(_) | SourceState::Limited { .. })
+        )
     }
 
     /// Like [`Self::servers`], without those that were only found.

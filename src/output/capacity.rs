@@ -218,7 +218,7 @@ fn not_modelled() -> String {
     format!("not modelled: {}", NOT_MODELLED.join(", "))
 }
 
-fn table(grid: &Grid, markdown: bool) -> String {
+pub(super) fn table(grid: &Grid, markdown: bool) -> String {
     if markdown {
         grid.markdown()
     } else {
@@ -227,7 +227,7 @@ fn table(grid: &Grid, markdown: bool) -> String {
 }
 
 /// Makes text from a cluster safe for the output format.
-fn safe(text: &str, markdown: bool) -> String {
+pub(super) fn safe(text: &str, markdown: bool) -> String {
     if markdown {
         crate::text::markdown::text(text)
     } else {

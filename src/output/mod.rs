@@ -7,6 +7,7 @@ pub(crate) mod forecasts;
 pub(crate) mod log;
 pub(crate) mod print;
 pub(crate) mod reads;
+pub(crate) mod review;
 pub(crate) mod table;
 pub(crate) mod terminal;
 pub(crate) mod wait_line;

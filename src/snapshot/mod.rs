@@ -9,6 +9,7 @@ mod initial_sync;
 pub(crate) mod installations;
 pub(crate) mod manifests;
 pub(crate) mod policy;
+pub(crate) mod review;
 mod sources;
 
 use std::{sync::Mutex, time::Duration};

@@ -179,7 +179,7 @@ fn lock_file(path: &Path) -> io::Result<File> {
         .open(path.with_extension("lock"))
 }
 
-fn lock_promptly(path: &Path) -> io::Result<File> {
+pub(super) fn lock_promptly(path: &Path) -> io::Result<File> {
     let file = lock_file(path)?;
     let deadline = Instant::now() + LOCK_PATIENCE;
     loop {

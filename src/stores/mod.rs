@@ -1,7 +1,8 @@
-//! Opens the user's files for the selected context: the journal, approvals, runbooks, kept volumes and
-//! the history of incidents.
+//! Opens the user's files for the selected context: the journal, approvals, runbooks, kept volumes, the
+//! history of incidents and the samples of capacity.
 
 pub(crate) mod approvals;
+pub(crate) mod capacity_log;
 pub(crate) mod incident_log;
 pub(crate) mod installations;
 pub(crate) mod journal;

@@ -107,7 +107,7 @@ const PAGES: &[Page] = &[
     page("capacity", MEASURES, &[
         ("redbutton capacity --what-if '3 x medium'", "See whether three more pods fit, and where"),
         ("redbutton capacity --lose worker-2", "See whether the pods of a node fit on the others"),
-        ("redbutton capacity", "See what is requested, by node and namespace"),
+        ("redbutton capacity", "See what has grown, what fills up and what to resize"),
     ]),
     page("advise", MEASURES, &[
         ("redbutton advise storage", "Choose a StorageClass by answering questions"),

@@ -2,6 +2,25 @@
 
 use crate::domain::{CollectList, Key, List, Quantity, Text, Time};
 
+/// A resource whose usage is measured.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Compute {
+    Cpu,
+    Memory,
+}
+
+impl Compute {
+    pub(crate) const ALL: [Self; 2] = [Self::Cpu, Self::Memory];
+
+    /// Its name in a pod's spec.
+    pub(crate) const fn as_str(self) -> &'static str {
+        match self {
+            Self::Cpu => "cpu",
+            Self::Memory => "memory",
+        }
+    }
+}
+
 /// Usage of a node.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct NodeUsage {
@@ -119,6 +138,16 @@ pub struct VolumeUsage {
 }
 
 impl VolumeUsage {
+    /// Returns the used bytes at which writes fail: the size without the blocks reserved for root.
+    pub(crate) const fn usable(&self) -> u64 {
+        // Some drivers do not report the available bytes, which then read as zero.
+        if self.available == 0 && self.used < self.capacity / 10 * 9 {
+            self.capacity
+        } else {
+            self.used.saturating_add(self.available)
+        }
+    }
+
     /// Returns the used fraction (1.0 is full); `None` if the file system reports no size.
     #[allow(clippy::cast_precision_loss)] // only used for thresholds and bars
     pub fn share(&self) -> Option<f64> {

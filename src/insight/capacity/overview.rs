@@ -1,6 +1,6 @@
 //! The figures that the `capacity` subcommand and the capacity screen share.
 
-use super::{ClassUse, Cluster, Forecast, Level, NamespaceUse, NodeCapacity};
+use super::{ClassUse, Cluster, Forecast, HostCapacity, Level, NamespaceUse, NodeCapacity};
 use crate::{domain::Profile, inventory::Inventory};
 
 /// The capacity overview, shown when nothing is simulated.
@@ -14,6 +14,7 @@ pub(crate) struct CapacityOverview {
     pub(crate) namespaces: Vec<NamespaceUse>,
     pub(crate) classes: Vec<ClassUse>,
     pub(crate) losses: Vec<Forecast>,
+    pub(crate) hosts: Vec<HostCapacity>,
 }
 
 impl CapacityOverview {
@@ -29,6 +30,7 @@ impl CapacityOverview {
             namespaces: super::namespaces(inventory),
             classes: super::classes(inventory, profile),
             losses: super::loss_forecasts(inventory),
+            hosts: super::hosts::hosts(inventory),
         }
     }
 

@@ -1,32 +1,15 @@
 //! The usage of a pod or a container, as a share of its limit and of its request.
 
 use crate::{
-    domain::{Container, ContainerState, Pod, PodUsage, Quantity, ResourceList},
+    domain::{Compute, Container, ContainerState, Pod, PodUsage, Quantity, ResourceList},
     insight::Level,
     inventory::Inventory,
 };
 
 /// The share of a limit from which throttling or an OOM kill is near.
-const NEAR_LIMIT: f64 = 0.9;
-
-/// A resource whose usage is measured.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Compute {
-    Cpu,
-    Memory,
-}
+pub(super) const NEAR_LIMIT: f64 = 0.9;
 
 impl Compute {
-    pub(crate) const ALL: [Self; 2] = [Self::Cpu, Self::Memory];
-
-    /// Its name in a pod's spec.
-    pub(crate) const fn as_str(self) -> &'static str {
-        match self {
-            Self::Cpu => "cpu",
-            Self::Memory => "memory",
-        }
-    }
-
     /// Formats an amount, such as `250m` or `1.5 Gi`.
     pub(crate) fn format(self, amount: Quantity) -> String {
         match self {
@@ -47,12 +30,12 @@ impl Compute {
         amounts.get(self.as_str()).filter(is_set)
     }
 
-    fn limit_of(self, container: &Container) -> Option<Quantity> {
+    pub(super) fn limit_of(self, container: &Container) -> Option<Quantity> {
         self.among(&container.limits)
     }
 
     /// The API server defaults a missing request to the limit.
-    fn request_of(self, container: &Container) -> Option<Quantity> {
+    pub(super) fn request_of(self, container: &Container) -> Option<Quantity> {
         let request = container.requests.get(self.as_str());
         request.or_else(|| self.limit_of(container)).filter(is_set)
     }

@@ -68,6 +68,7 @@ pub(crate) use reads::{
     MAX_SAMPLED_PODS, Reads, add_unread, ready_logs, sampled_logs, unread_ready_workloads,
 };
 pub(crate) use review::{Grounds, Review};
+pub(crate) use rules::argocd::drift::scalers;
 pub(crate) use rules::openshift::{cluster_version::is_shipped, olm::same_unpack};
 pub(crate) use rules::scheduling::message::unplaced;
 pub(crate) use runbook::edit::DeclaredEdit;

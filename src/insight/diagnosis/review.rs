@@ -129,7 +129,7 @@ impl<'a> Review<'a> {
 
     /// Whether an autoscaler sets the replicas of a workload.
     pub(crate) fn is_autoscaled(&self, workload: &ObjectRef) -> bool {
-        !drift::scalers(&self.cx, workload).is_empty()
+        !drift::scalers(self.cx.inventory(), workload).is_empty()
     }
 
     /// Returns the workloads that a Service's selector was most likely written for.

@@ -1,6 +1,6 @@
 //! Decides whether samples grow steadily, and extrapolates them if they do.
 
-use super::statistics::{Point, interval, mean, median, quantile, time, valid};
+use super::statistics::{Point, interval, mean, median, quantile, slope, time, valid};
 use crate::domain::{Growth, Outlook};
 
 const HOUR: f64 = 3600.0;
@@ -179,10 +179,6 @@ fn without_jumps(mut points: Vec<Point>) -> Vec<Point> {
         }
     }
     points.split_off(start)
-}
-
-fn slope(from: Point, to: Point) -> f64 {
-    (to.value - from.value) / (to.at - from.at)
 }
 
 fn centre(points: &[Point]) -> Point {

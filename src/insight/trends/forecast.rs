@@ -132,18 +132,23 @@ impl FillForecast {
 
     /// Returns the object that stands for the PVC or pool.
     pub(crate) fn object(&self, inventory: &Inventory) -> ObjectRef {
-        match &self.store {
-            Store::Claim(key) => Kind::Claim.at(key),
-            Store::Pool(host, PoolKey::Proxmox { storage, .. }) => {
-                ObjectRef::new("storage", host, storage)
-            }
-            Store::Pool(_, PoolKey::Lvm { node, .. }) => {
-                let statuses = inventory.custom(Kind::LvmNodeStatus.as_str());
-                let mut statuses = statuses.into_iter().flat_map(|table| table.iter());
-                statuses
-                    .find(|status| status.meta.name() == node)
-                    .map_or_else(|| ObjectRef::new("Node", "", node), |own| own.reference())
-            }
+        object_of(inventory, &self.store)
+    }
+}
+
+/// Returns the object that stands for a PVC or pool.
+pub(crate) fn object_of(inventory: &Inventory, store: &Store) -> ObjectRef {
+    match store {
+        Store::Claim(key) => Kind::Claim.at(key),
+        Store::Pool(host, PoolKey::Proxmox { storage, .. }) => {
+            ObjectRef::new("storage", host, storage)
+        }
+        Store::Pool(_, PoolKey::Lvm { node, .. }) => {
+            let statuses = inventory.custom(Kind::LvmNodeStatus.as_str());
+            let mut statuses = statuses.into_iter().flat_map(|table| table.iter());
+            statuses
+                .find(|status| status.meta.name() == node)
+                .map_or_else(|| ObjectRef::new("Node", "", node), |own| own.reference())
         }
     }
 }

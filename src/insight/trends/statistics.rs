@@ -24,6 +24,10 @@ pub(super) fn valid(points: impl Iterator<Item = (f64, f64)>) -> Vec<Point> {
     points
 }
 
+pub(super) fn slope(from: Point, to: Point) -> f64 {
+    (to.value - from.value) / (to.at - from.at)
+}
+
 pub(super) fn time(second: f64) -> Time {
     Time::from_second(second as i64).unwrap_or(Time::MAX)
 }

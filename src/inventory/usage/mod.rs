@@ -11,7 +11,7 @@ use std::{
 use super::{Inventory, Update};
 use crate::domain::{
     ContainerKey, Growth, HEAVY_THROTTLING, Key, NodeUsage, PoolKey, PveState, Store, Text, Time,
-    UsageHistory, VolumeUsage,
+    UsageHistory,
 };
 use outdated::OutdatedSizes;
 use series::Series;
@@ -80,16 +80,6 @@ impl UsageLog {
     }
 }
 
-/// Returns the used bytes at which writes fail: the size without the blocks reserved for root.
-fn usable(usage: &VolumeUsage) -> u64 {
-    // Some drivers do not report the available bytes, which then read as zero.
-    if usage.available == 0 && usage.used < usage.capacity / 10 * 9 {
-        usage.capacity
-    } else {
-        usage.used.saturating_add(usage.available)
-    }
-}
-
 fn heavily_throttled(history: &UsageHistory) -> BTreeSet<&ContainerKey> {
     let shares = history.throttling.iter();
     let heavy = shares.filter(|(_, share)| **share >= HEAVY_THROTTLING);
@@ -114,7 +104,7 @@ impl Inventory {
                         continue;
                     }
                     let store = Store::Claim(usage.claim.clone());
-                    log.add_fill(store, (usage.used, usable(usage)), now);
+                    log.add_fill(store, (usage.used, usage.usable()), now);
                 }
             }
             Update::Proxmox(_, state) => log.add_storages(state, now),

@@ -8,6 +8,7 @@ use std::{f64::consts::TAU, ops::RangeInclusive};
 use regex::Regex;
 use serde_json::{Value, json};
 
+use super::review;
 use crate::lab::{
     kube::usage,
     objects::{mebi, text},
@@ -17,21 +18,30 @@ use crate::lab::{
 };
 
 const DAY: f64 = 86_400.0;
-const MIB: f64 = 1_048_576.0;
+pub(super) const MIB: f64 = 1_048_576.0;
 const GIB: f64 = 1024.0 * MIB;
 /// The PVC that fills steadily, and the share of its capacity that it gains in a day.
 const FILLING_PVC: (&str, f64) = ("sabnzbd-config", 0.05);
 /// The Proxmox VE storage that fills steadily, and the bytes that it gains in a day.
 const FILLING_STORAGE: (&str, f64) = ("local-zfs", 1.5 * GIB);
+/// The days for which that PVC has been filling.
+const FILLING_DAYS: f64 = 8.0;
+/// The share of its present use that any other volume gains in a day, if it is less full than
+/// [`SLOW_BELOW`]. That takes more than a year to fill it.
+const SLOW_GROWTH: f64 = 0.001;
+const SLOW_BELOW: f64 = 0.7;
 /// The size of each node's LVM thin pool.
 const THIN_POOL: f64 = 800.0 * GIB;
 
 /// A series, described by its present value.
 pub(super) struct Series {
     pub labels: Value,
-    present: f64,
-    /// The change in a day.
+    pub present: f64,
+    /// The change in a day, and the days for which it has gone on.
     slope: f64,
+    slope_days: f64,
+    /// The days ago on which it rose at once, each with the amount.
+    pub steps: Vec<(f64, f64)>,
     /// The share of the present value by which it dips in the course of a day.
     dip: f64,
     /// The Unix times at which it has samples.
@@ -39,11 +49,13 @@ pub(super) struct Series {
 }
 
 impl Series {
-    const fn constant(labels: Value, present: f64) -> Self {
+    pub(super) const fn constant(labels: Value, present: f64) -> Self {
         Self {
             labels,
             present,
             slope: 0.0,
+            slope_days: f64::INFINITY,
+            steps: Vec::new(),
             dip: 0.0,
             period: i64::MIN..=i64::MAX,
         }
@@ -54,7 +66,10 @@ impl Series {
         let days = seconds_ago as f64 / DAY;
         let cycles = 1 + digest(&self.labels.to_string()) % 3;
         let wave = (1.0 - (days * TAU * cycles as f64).cos()) / 2.0;
-        (self.present * (1.0 - self.dip * wave) - self.slope * days).max(0.0)
+        let later = self.steps.iter().filter(|(ago, _)| *ago < days);
+        let stepped: f64 = later.map(|(_, amount)| amount).sum();
+        let grown = self.slope * days.min(self.slope_days) + stepped;
+        (self.present * (1.0 - self.dip * wave) - grown).max(0.0)
     }
 }
 
@@ -71,6 +86,17 @@ pub(super) fn evaluate(lab: &Lab, query: &str) -> Vec<Series> {
         thin_pools(lab, !names("topolvm_thinpool_data_percent"))
     } else if names("pve_disk_size_bytes") {
         storages(lab, !names("pve_disk_usage_bytes"))
+    } else if names("kube_pod_container_resource_requests") {
+        let label = if names("sum by (node") {
+            "node"
+        } else {
+            "namespace"
+        };
+        review::requests(lab, label)
+    } else if names("kube_persistentvolume_capacity_bytes") {
+        review::provisioned(lab)
+    } else if names("namespace=~") {
+        review::peaks(lab, query, names("container_cpu_usage_seconds_total"))
     } else if names("container_memory_working_set_bytes") {
         peak_memory(lab, query).into_iter().collect()
     } else if names("ALERTS") {
@@ -116,8 +142,9 @@ fn fill(labels: Value, (used, capacity): (f64, f64), slope: f64, is_capacity: bo
     if is_capacity {
         return Series::constant(labels, capacity);
     }
+    let is_slow = slope == 0.0 && used < capacity * SLOW_BELOW;
     Series {
-        slope,
+        slope: if is_slow { used * SLOW_GROWTH } else { slope },
         ..Series::constant(labels, used)
     }
 }
@@ -132,7 +159,11 @@ fn volumes(lab: &Lab, is_capacity: bool) -> Vec<Series> {
             0.0
         };
         let labels = json!({"namespace": volume.namespace, "persistentvolumeclaim": volume.name});
-        fill(labels, sizes, slope, is_capacity)
+        let mut series = fill(labels, sizes, slope, is_capacity);
+        if volume.name == filling {
+            series.slope_days = FILLING_DAYS;
+        }
+        series
     };
     let volumes = usage::mounted_volumes(&lab.world).into_iter();
     volumes.map(series).collect()
@@ -163,17 +194,19 @@ fn storages(lab: &Lab, is_capacity: bool) -> Vec<Series> {
         .collect()
 }
 
+/// Returns the string that follows `start` in a query.
+pub(super) fn matcher(query: &str, start: &str) -> Option<String> {
+    let (_, rest) = query.split_once(start)?;
+    let mut values = serde_json::Deserializer::from_str(rest).into_iter();
+    values.next()?.ok()
+}
+
 /// Returns the working set of the container that the query selects. One that is killed at its limit
 /// was last sampled just below it.
 fn peak_memory(lab: &Lab, query: &str) -> Option<Series> {
-    let matcher = |start: &str| -> Option<String> {
-        let (_, rest) = query.split_once(start)?;
-        let mut values = serde_json::Deserializer::from_str(rest).into_iter();
-        values.next()?.ok()
-    };
-    let namespace = matcher("namespace=")?;
-    let name = matcher("container=")?;
-    let pattern = Regex::new(&format!("^(?:{})$", matcher("pod=~")?)).ok()?;
+    let namespace = matcher(query, "namespace=")?;
+    let name = matcher(query, "container=")?;
+    let pattern = Regex::new(&format!("^(?:{})$", matcher(query, "pod=~")?)).ok()?;
     let pods = lab.world.matching("Pod", |pod| {
         pod["metadata"]["namespace"] == *namespace && pattern.is_match(text(pod, "/metadata/name"))
     });

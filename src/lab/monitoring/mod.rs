@@ -3,6 +3,7 @@
 mod alerts;
 mod history;
 mod query;
+mod review;
 mod silences;
 
 use std::{

@@ -48,6 +48,9 @@ pub(crate) enum MonitoringError {
     Redirect(u16),
     #[error("{1} ({0})")]
     Status(u16, String),
+    /// Holds the server's warning.
+    #[error("{0}")]
+    Partial(String),
     #[error("the response is larger than {0} MiB")]
     TooLarge(usize),
     #[error("the response is not that of its API: {0}")]

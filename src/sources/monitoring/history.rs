@@ -149,25 +149,25 @@ fn object_key(series: &Series, name: &str) -> Option<Key> {
     })
 }
 
-fn volume_key(series: &Series) -> Option<Key> {
+pub(super) fn volume_key(series: &Series) -> Option<Key> {
     object_key(series, "persistentvolumeclaim")
 }
 
-fn container_key(series: &Series) -> Option<ContainerKey> {
+pub(super) fn container_key(series: &Series) -> Option<ContainerKey> {
     Some(ContainerKey {
         pod: object_key(series, "pod")?,
         container: series.label("container")?,
     })
 }
 
-fn lvm_key(series: &Series) -> Option<PoolKey> {
+pub(super) fn lvm_key(series: &Series) -> Option<PoolKey> {
     Some(PoolKey::Lvm {
         node: series.label("node")?,
         device_class: series.label("device_class")?,
     })
 }
 
-fn proxmox_key(series: &Series) -> Option<PoolKey> {
+pub(super) fn proxmox_key(series: &Series) -> Option<PoolKey> {
     let id = series.label("id")?;
     let (node, storage) = id.strip_prefix("storage/")?.split_once('/')?;
     Some(PoolKey::Proxmox {

@@ -4,6 +4,7 @@ mod alertmanager;
 mod alerts;
 mod client;
 mod connector;
+mod daily;
 mod error;
 mod history;
 mod past_alerts;

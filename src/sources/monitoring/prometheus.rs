@@ -135,6 +135,12 @@ impl Prometheus {
         Ok(peak.map(|(bytes, since)| PeakMemory { bytes, since }))
     }
 
+    /// Returns a client whose queries end this many seconds earlier.
+    pub(super) fn earlier_by(&self, seconds: i64) -> Self {
+        let earlier = Time::from_second(self.now.as_second() - seconds);
+        Self::new(self.client.clone(), earlier.unwrap_or(Time::UNIX_EPOCH))
+    }
+
     pub(super) async fn query(&self, query: &str) -> Result<Partial<Vec<Series>>, MonitoringError> {
         let time = self.now.as_second().to_string();
         self.series("/api/v1/query", &[("query", query), ("time", &time)])

@@ -5,6 +5,8 @@
 
 use std::time::Duration;
 
+use crate::domain::{Compute, Text};
+
 const MINUTE: u64 = 60;
 const HOUR: u64 = 60 * MINUTE;
 const DAY: u64 = 24 * HOUR;
@@ -104,6 +106,37 @@ pub(super) fn peak_memory(namespace: &str, pods: &str, container: &str) -> Strin
     let selector = format!("namespace={namespace},pod=~{pods},container={container}");
     let step = PEAK_WINDOW.step.as_secs();
     format!("max(max_over_time(container_memory_working_set_bytes{{{selector}}}[{step}s]))")
+}
+
+/// The size of the bound volumes, by `storageclass`.
+pub(super) const PROVISIONED: &str = r#"sum by (storageclass) (
+  max by (persistentvolume) (kube_persistentvolume_capacity_bytes)
+  * on (persistentvolume) group_right () max by (persistentvolume, storageclass) (kube_persistentvolume_info)
+  and on (persistentvolume) kube_persistentvolume_status_phase{phase="Bound"} == 1
+)"#;
+
+/// Returns the query for the requests of the pods that have a node and have not finished, by
+/// `resource` and one more label.
+pub(super) fn requests_by(label: &str) -> String {
+    format!(
+        r#"sum by ({label}, resource) (
+  max by (namespace, pod, container, node, resource) (kube_pod_container_resource_requests{{resource=~"cpu|memory",node!=""}})
+  and on (namespace, pod) kube_pod_status_phase{{phase=~"Pending|Running|Unknown"}} == 1
+)"#
+    )
+}
+
+/// Returns the query for the highest use in the last day, by `namespace`, `pod` and `container`. That
+/// of CPU is an average over five minutes.
+pub(super) fn daily_peaks(resource: Compute, namespaces: &[Text]) -> String {
+    // the name of a namespace has no character that is special in a regular expression
+    let namespaces = serde_json::Value::from(namespaces.join("|"));
+    let selector = format!(r#"{{namespace=~{namespaces},container!="",container!="POD"}}"#);
+    let samples = match resource {
+        Compute::Cpu => format!("rate(container_cpu_usage_seconds_total{selector}[5m])[1d:5m]"),
+        Compute::Memory => format!("container_memory_working_set_bytes{selector}[1d]"),
+    };
+    format!("max by (namespace, pod, container) (max_over_time({samples}))")
 }
 
 #[cfg(test)]

@@ -7,6 +7,7 @@ use crate::{
     tui::{
         app::{App, Screen},
         channel::Job,
+        fix::update::open_resize,
         keymap::action::{Act, KeyScope},
         navigation::{describe, open_pods_of, open_view},
         table::{id::TableId, update::set_namespace},
@@ -18,6 +19,10 @@ pub(crate) fn perform(app: &mut App, act: Act) -> bool {
     let Some(Screen::Capacity(screen)) = app.stack.last_mut() else {
         return false;
     };
+    if let (Act::Fix, Some(resize)) = (act, screen.resize().cloned()) {
+        open_resize(app, &resize);
+        return true;
+    }
     match (act, screen.object()) {
         (Act::Back, _) if !screen.filter().is_empty() => screen.set_filter(""),
         (Act::Open, Some(object)) if screen.opens_pods() => open_pods(app, &object),

@@ -96,7 +96,8 @@ impl<'a> SectionLayout<'a> {
         let theme = self.theme;
         let mark = row.level.map(|level| theme.symbol(level));
         let (symbol, style) = mark.unwrap_or((" ", theme.dim()));
-        let name = pad(&fit_name(&row.name, self.name), self.name, false);
+        let room = if row.name.is_empty() { 0 } else { self.name };
+        let name = pad(&fit_name(&row.name, room), room, false);
         let mut first = vec![
             Span::styled(format!(" {symbol} "), style),
             Span::styled(name, theme.text()),
@@ -106,8 +107,8 @@ impl<'a> SectionLayout<'a> {
                 first.extend(self.cell(column, cell));
             }
         }
-        let gap = if self.name > 0 { GAP } else { 0 };
-        let indent = SYMBOL + self.name + gap;
+        let gap = if room > 0 { GAP } else { 0 };
+        let indent = SYMBOL + room + gap;
         let style = theme.level(row.level.unwrap_or_default());
         let wrapped = wrap(&clean(&row.sentence), self.width.saturating_sub(indent));
         let mut wrapped = wrapped.into_iter().filter(|text| !text.is_empty());
@@ -143,6 +144,7 @@ impl<'a> SectionLayout<'a> {
         let all = self.section.columns.iter().zip(&row.cells);
         all.map(|(column, cell)| (column, cell.text.trim()))
             .filter(|(column, text)| !self.shows(column) && !matches!(*text, "" | "-"))
+            .filter(|(column, _)| !column.label.is_empty())
             .map(|(column, text)| format!("{} {text}", column.label))
             .collect()
     }

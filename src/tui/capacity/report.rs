@@ -1,11 +1,15 @@
 //! Turns the figures of `redbutton capacity` into the sections of the screen.
 
-use super::section::{Cell, Column, Gauge, Row, Section};
+use super::{
+    review,
+    section::{Cell, Column, Gauge, Row, Section},
+};
 use crate::{
     domain::{Kind, ObjectRef, Profile, Quantity, Thresholds},
     insight::capacity::{
         CapacityOverview, ClassUse, Cluster, Forecast, Level, NamespaceUse, NodeCapacity, PodCount,
         Share,
+        review::{CapacityReview, TrendGroup},
     },
     text::{bytes, capitalized, percent},
 };
@@ -22,6 +26,7 @@ impl CapacityReport {
     /// and was not read.
     pub(crate) fn new(
         overview: &CapacityOverview,
+        review: &CapacityReview,
         profile: &Profile,
         forecasts: Vec<(Level, String, Option<ObjectRef>)>,
         reads: Vec<String>,
@@ -33,12 +38,25 @@ impl CapacityReport {
             object,
             ..Row::default()
         });
-        let reads = reads.into_iter().map(remark);
+        let reads = review
+            .describe_history()
+            .into_iter()
+            .chain(reads)
+            .map(remark);
+        let [first_resizes, more_resizes] = review::resizes(review);
+        let node_requests = format!("{} requests", capitalized(profile.node_noun()));
         let sections = vec![
+            review::dates(review),
+            first_resizes,
             nodes(overview, profile),
             losses(overview, profile),
+            review::changes(review, TrendGroup::Nodes, &node_requests),
+            review::hosts(&overview.hosts, &profile.thresholds),
             classes(&overview.classes, &profile.thresholds),
             Section::new("Storage forecast", Vec::new(), forecasts.collect()),
+            review::changes(review, TrendGroup::Storage, "Storage use"),
+            review::changes(review, TrendGroup::Namespaces, "Namespace requests"),
+            more_resizes,
             namespaces(&overview.namespaces),
             Section::new("Sources", Vec::new(), reads.collect()),
         ];
@@ -137,6 +155,7 @@ fn node_row(overview: &CapacityOverview, node: &NodeCapacity, bounds: &Threshold
         }),
         object: Some(cluster_scoped(Kind::Node, &node.node)),
         opens_pods: true,
+        resize: None,
     }
 }
 

@@ -1,6 +1,10 @@
 //! A section of the capacity screen, independent of the screen's size.
 
-use crate::{domain::ObjectRef, insight::Level, text::width};
+use crate::{
+    domain::ObjectRef,
+    insight::{Level, capacity::review::Resize},
+    text::width,
+};
 
 /// Rows under one heading. Without columns, they are sentences.
 pub(super) struct Section {
@@ -31,7 +35,7 @@ impl Section {
 
 pub(super) struct Column {
     pub heading: &'static str,
-    /// The name of a figure that is shown without its neighbours.
+    /// The name of a figure that is shown without its neighbours. Without one, it is not.
     pub label: &'static str,
     /// When space is short, the columns of the highest rank are hidden first.
     pub rank: u8,
@@ -63,6 +67,7 @@ pub(super) struct Row {
     pub object: Option<ObjectRef>,
     /// Whether the row opens the pods of its object, and not the details.
     pub opens_pods: bool,
+    pub resize: Option<Box<Resize>>,
 }
 
 /// A figure, after its gauge if it has one.

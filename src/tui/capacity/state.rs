@@ -6,7 +6,13 @@ use super::{
     report::CapacityReport,
     section::{Row, Section},
 };
-use crate::domain::{ObjectRef, Time};
+use crate::{
+    domain::{Compute, ObjectRef, Time},
+    insight::capacity::review::Resize,
+};
+
+/// The section, the object and the name of a row, and the resource that it resizes.
+type Identity = (usize, ObjectRef, String, Option<Compute>);
 
 /// Decides when the report is built again.
 #[derive(Default)]
@@ -55,7 +61,7 @@ impl CapacityScreen {
         self.list_rows(selected);
     }
 
-    fn list_rows(&mut self, selected: Option<(usize, ObjectRef)>) {
+    fn list_rows(&mut self, selected: Option<Identity>) {
         let wanted = self.filter.trim().to_lowercase();
         let contains = |text: &str| wanted.is_empty() || text.to_lowercase().contains(&wanted);
         let sections = self
@@ -73,11 +79,11 @@ impl CapacityScreen {
         self.go_to(same.unwrap_or(self.cursor));
     }
 
-    /// Returns the section and the object of a row. A node is in two sections.
-    fn identity(&self, at: usize) -> Option<(usize, ObjectRef)> {
+    fn identity(&self, at: usize) -> Option<Identity> {
         let (_, row) = self.row(at)?;
         let (section, _) = self.shown[at];
-        Some((section, row.object.clone()?))
+        let resource = row.resize.as_ref().map(|resize| resize.resource);
+        Some((section, row.object.clone()?, row.name.clone(), resource))
     }
 
     pub(super) fn len(&self) -> usize {
@@ -97,7 +103,16 @@ impl CapacityScreen {
 
     /// Returns the object under the cursor.
     pub(crate) fn object(&self) -> Option<ObjectRef> {
-        self.identity(self.cursor).map(|(_, object)| object)
+        let (_, row) = self.row(self.cursor)?;
+        row.object.clone()
+    }
+
+    /// Returns the resize under the cursor, if it has a patch.
+    pub(crate) fn resize(&self) -> Option<&Resize> {
+        let (_, row) = self.row(self.cursor)?;
+        row.resize
+            .as_deref()
+            .filter(|resize| resize.proposed.is_ok())
     }
 
     /// Whether the row under the cursor opens a table of pods.

@@ -132,6 +132,7 @@ fn applicable(app: &App) -> Vec<Hint> {
             .collect(),
         Some(Screen::Capacity(screen)) => all
             .filter(|(act, _)| !needs_object(*act) || screen.object().is_some())
+            .filter(|(act, _)| *act != Act::Fix || screen.resize().is_some())
             .map(|hint| match hint {
                 (Act::Open, _) if screen.opens_pods() => (Act::Open, "its pods"),
                 other => other,
@@ -377,6 +378,7 @@ const TEXT: &[Hint] = &[
     (Act::Back, "back"),
 ];
 const CAPACITY: &[Hint] = &[
+    (Act::Fix, "patch"),
     (Act::Open, "open"),
     (Act::WhatIf, "what if"),
     (Act::Filter, "filter"),

@@ -15,7 +15,7 @@ use crate::{
     },
     gitops::{Location, ManifestFile},
     insight::{
-        diagnosis::Conclusion, incidents::Incident, revisions::Undo,
+        capacity::review::Resize, diagnosis::Conclusion, incidents::Incident, revisions::Undo,
         volumes::keeping::class::needs_fix,
     },
     tui::{
@@ -63,6 +63,15 @@ pub(crate) fn open_undo(app: &mut App, undo: Undo) {
     let incident = scan.and_then(|scan| scan.incident_of(&undo.workload));
     let fix = Fix::new(title, Problem::Undo(undo), incident.cloned());
     resume_or_begin(app, fix);
+}
+
+/// Opens the fix that gives a container the request or the limit that its peak calls for.
+pub(crate) fn open_resize(app: &mut App, resize: &Resize) {
+    if let Some((values, reason)) = resize.patch() {
+        let title = format!("{}: {}", resize.workload.short(), resize.describe());
+        let problem = Problem::Values(resize.workload.clone(), values, reason);
+        resume_or_begin(app, Fix::new(title, problem, None));
+    }
 }
 
 /// Shows the diff of a file that the user has edited, in place of the fix that led to the editor.

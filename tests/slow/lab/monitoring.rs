@@ -80,6 +80,43 @@ async fn without_alertmanager_the_alerts_come_from_prometheus_and_say_so() {
     assert!(!output["troubles"].as_array().unwrap().is_empty());
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn the_review_has_90_days_and_keeps_them_when_prometheus_fails() {
+    let world = World::open().await;
+    let stored_days = || {
+        let folder = world.folder.path().join("redbutton/capacity");
+        let files = std::fs::read_dir(folder)
+            .unwrap()
+            .map(|file| file.unwrap().path());
+        let texts = files.map(|file| std::fs::read_to_string(file).unwrap());
+        texts.map(|text| text.lines().count()).sum::<usize>()
+    };
+    json(&world, "report").await;
+    assert_eq!(stored_days(), 1);
+
+    let output = json(&world, "capacity").await;
+    let review = &output["review"];
+    assert_eq!(review["prometheus_days"], 90);
+    assert!(stored_days() > 90);
+    let host = &output["proxmox_hosts"][0];
+    assert_eq!(host["cpu"]["total"], 64.0);
+    assert!(host["memory"]["given"].as_f64() > Some(0.0), "{host}");
+    let pace = |review: &Value| {
+        let mut trends = review["trends"].as_array().unwrap().iter();
+        let cluster = trends.find(|trend| trend["id"] == "cluster/memory");
+        cluster.unwrap()["pace"]["per_day"].as_f64().unwrap()
+    };
+
+    world
+        .outage("POST", "/500?seconds=600&server=prometheus")
+        .await;
+    let (code, text) = run(world.folder.path(), "capacity -o json").await;
+    let later: Value = serde_json::from_str(&text).unwrap();
+    assert_eq!(later["review"]["stored_days"], 90);
+    assert!(code >= 2, "{code}");
+    assert!((pace(&later["review"]) / pace(review) - 1.0).abs() < 0.1);
+}
+
 /// Returns the value of a series.
 fn value(metrics: &str, series: &str) -> f64 {
     let start = format!("redbutton_{series} ");

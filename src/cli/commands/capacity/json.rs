@@ -2,12 +2,13 @@
 
 use serde_json::{Value, json};
 
+use super::review_json;
 use crate::{
     cli::output::forecasts::Forecasts,
     domain::{Profile, Quantity, Time},
     insight::capacity::{
         Answer, CapacityOverview, Cluster, Forecast, NOT_MODELLED, NodeCapacity, Share,
-        WorkloadRequest,
+        WorkloadRequest, review::CapacityReview,
     },
 };
 
@@ -98,6 +99,7 @@ pub(super) fn loss(forecast: &Forecast) -> Value {
 
 pub(super) fn overview(
     overview: &CapacityOverview,
+    review: &CapacityReview,
     forecasts: &Forecasts,
     context: &str,
     now: Time,
@@ -126,6 +128,8 @@ pub(super) fn overview(
         "storage": classes.collect::<Vec<_>>(),
         "forecasts": forecasts,
         "namespaces": namespaces.collect::<Vec<_>>(),
+        "proxmox_hosts": overview.hosts.iter().map(review_json::host).collect::<Vec<_>>(),
+        "review": review_json::review(review),
     })
 }
 

@@ -1,7 +1,8 @@
-//! `redbutton capacity`: shows capacity and requests, and simulates new workloads or the loss of a
+//! `redbutton capacity`: reviews capacity and requests, and simulates new workloads or the loss of a
 //! node.
 
 mod json;
+mod review_json;
 
 use clap::Args;
 use serde_json::Value;
@@ -14,14 +15,20 @@ use crate::{
     context::Ctx,
     domain::{Kind, Text},
     insight::{
-        capacity::{self, CapacityOverview, Forecast, Level, Verdict, WorkloadRequest},
+        capacity::{
+            self, CapacityOverview, Forecast, Level, Verdict, WorkloadRequest,
+            review::CapacityReview,
+        },
         trends::old_usage,
     },
+    inventory::MonitoringServer,
     output::{
         exit::Exit,
         print::{complain, say},
+        review::with_overview,
     },
-    snapshot::{Snapshot, gather_with_monitoring},
+    snapshot::{Snapshot, gather_with_monitoring, review::read_past},
+    stores::capacity_log,
 };
 
 /// Options of `capacity`.
@@ -64,13 +71,14 @@ pub(crate) async fn run(args: &CapacityArgs, ctx: &Ctx) -> Exit {
         complain!("redbutton: {reason}");
         return Exit::Unreadable;
     }
+    capacity_log::record(ctx, &snapshot.inventory, snapshot.now);
     let result = match (request, &args.lose) {
         (Some(request), _) => simulate_workload(args.output, ctx, &snapshot, &request),
         (None, Some(node)) => simulate_node_loss(args.output, ctx, &snapshot, node),
-        (None, None) => show_overview(args.output, ctx, &snapshot),
+        (None, None) => show_overview(args.output, ctx, &snapshot).await,
     };
     match args.output {
-        _ if result == Exit::Unreadable => {}
+        _ if result == Exit::Unreadable && args.lose.is_some() => {}
         OutputFormat::Text => reads::print_text(&snapshot.inventory),
         OutputFormat::Markdown => reads::print_markdown(&snapshot.inventory),
         OutputFormat::Json => {}
@@ -82,18 +90,21 @@ fn print_json(output: Value, snapshot: &Snapshot) {
     say!("{:#}", reads::with_summary(output, &snapshot.inventory));
 }
 
-fn show_overview(format: OutputFormat, ctx: &Ctx, snapshot: &Snapshot) -> Exit {
+async fn show_overview(format: OutputFormat, ctx: &Ctx, snapshot: &Snapshot) -> Exit {
+    let reading = read_past(ctx, &snapshot.inventory, snapshot.reader(), snapshot.now);
+    let past = snapshot.wait_line().during("the history", reading).await;
+    let review = CapacityReview::of(&snapshot.inventory, &ctx.profile, &past, snapshot.now);
     let overview = CapacityOverview::of(&snapshot.inventory, &ctx.profile);
     let forecasts = Forecasts::of(&snapshot.inventory, &ctx.profile, None, snapshot.now);
     let context = &snapshot.inventory.identity.context;
     match format {
         OutputFormat::Text => {
-            let text = print::overview(&overview, &forecasts, false);
+            let text = with_overview(&review, &overview, &forecasts, &ctx.profile, false);
             say!("{}", text.trim_end());
         }
         OutputFormat::Markdown => {
             let title = markdown::text(context);
-            let text = print::overview(&overview, &forecasts, true);
+            let text = with_overview(&review, &overview, &forecasts, &ctx.profile, true);
             say!(
                 "# Capacity of {title}\n\n{} \n\n{}",
                 snapshot.now,
@@ -101,7 +112,14 @@ fn show_overview(format: OutputFormat, ctx: &Ctx, snapshot: &Snapshot) -> Exit {
             );
         }
         OutputFormat::Json => print_json(
-            json::overview(&overview, &forecasts, context, snapshot.now, &ctx.profile),
+            json::overview(
+                &overview,
+                &review,
+                &forecasts,
+                context,
+                snapshot.now,
+                &ctx.profile,
+            ),
             snapshot,
         ),
     }
@@ -110,7 +128,13 @@ fn show_overview(format: OutputFormat, ctx: &Ctx, snapshot: &Snapshot) -> Exit {
     {
         say!("\nNote: {age}.");
     }
-    exit(overview.level(&ctx.profile).max(forecasts.urgency()))
+    let level = overview.level(&ctx.profile).max(forecasts.urgency());
+    let mut configured = snapshot.inventory.monitoring().configured_servers();
+    let is_configured = configured.any(|(server, _)| server == MonitoringServer::Prometheus);
+    if past.has_failed && is_configured && level < Level::Critical {
+        return Exit::Unreadable;
+    }
+    exit(level)
 }
 
 fn simulate_workload(

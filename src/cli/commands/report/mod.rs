@@ -15,7 +15,7 @@ use crate::{
     output::{exit::Exit, print::say},
     snapshot::gather_for_diagnosis,
     sources::{config_data::SecretAccess, proxmox::HostReads},
-    stores::runbooks,
+    stores::{capacity_log, runbooks},
 };
 
 /// Print the overview and exit
@@ -60,6 +60,7 @@ pub(crate) async fn run(args: &ReportArgs, ctx: &Ctx) -> Exit {
                 return exit;
             }
         };
+    capacity_log::record(ctx, &snapshot.inventory, snapshot.now);
     let runbooks = match runbooks.await {
         Ok(books) => books,
         Err(exit) => return exit,

@@ -2,20 +2,15 @@
 
 use super::failing::container_of;
 use crate::{
-    domain::{ObjectRef, PeakMemory, Quantity, Text, Time},
+    domain::{Compute, PeakMemory, Quantity, Text, Time},
     fix::edits::target::declared_object,
-    insight::diagnosis::{Cause, causes},
+    insight::{
+        capacity::review::{pod_names, with_headroom},
+        diagnosis::{Cause, causes},
+    },
     inventory::Inventory,
     text::age,
 };
-
-const MIB: i64 = 1 << 20;
-/// A limit that is derived from a peak is a multiple of this.
-const GRAIN: i64 = 64 * MIB;
-/// The random suffix of a generated name.
-const SUFFIX: &str = "[a-z0-9]{5}";
-/// The hash of a pod template. It has no vowels, which tells it from the rest of a longer name.
-const TEMPLATE_HASH: &str = "[0-9b-df-hj-np-tv-xz]{1,10}";
 
 /// The container whose peak a fix needs.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -56,21 +51,6 @@ pub(crate) fn peak_query(
     })
 }
 
-fn pod_names(workload: &ObjectRef, pod: &str) -> String {
-    // A dot is the only character of a name that is special.
-    let literal = |name: &str| name.replace('.', "[.]");
-    let name = literal(&workload.key.name);
-    // A long name is cut before the suffix is added, so the failing pod shows the stem.
-    let stem = literal(pod.get(..pod.len().saturating_sub(5)).unwrap_or(pod));
-    match &*workload.kind {
-        "Deployment" | "Rollout" => format!("({name}-{TEMPLATE_HASH}-|{stem}){SUFFIX}"),
-        "CronJob" | "DeploymentConfig" => format!("({name}-[0-9]+-|{stem}){SUFFIX}"),
-        "DaemonSet" | "Job" | "ReplicaSet" => format!("{stem}{SUFFIX}"),
-        "StatefulSet" => format!("{name}-[0-9]+"),
-        _ => literal(pod),
-    }
-}
-
 impl Peak {
     /// Returns the peak if it is clearly above the limit, and so was reached under a higher one.
     fn above(&self, limit: Quantity) -> Option<i64> {
@@ -84,10 +64,9 @@ impl Peak {
     /// Returns the limit that the peak calls for, and how it follows. A peak within the limit gives
     /// none, because the limit capped it.
     pub(super) fn new_limit(&self, limit: Quantity) -> Option<(Quantity, String)> {
-        let peak = self.above(limit)?;
-        let wanted = peak.saturating_add(peak / 4 + GRAIN - 1) / GRAIN * GRAIN;
+        let peak = Quantity::whole(self.above(limit)?);
         let basis = "that peak plus a quarter, rounded up";
-        Some((Quantity::whole(wanted), basis.into()))
+        Some((with_headroom(Compute::Memory, peak), basis.into()))
     }
 
     /// Returns the sentence that quotes the peak, or says why there is none.
@@ -109,36 +88,5 @@ impl Peak {
                 }
             ),
         })
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn pod_names_match_former_pods_but_not_other_workloads() {
-        for (kind, pod, former, other) in [
-            (
-                "Deployment",
-                "web-7d9c5b-x2x9q",
-                "web-66f4d8c7b9-k8s7p",
-                "web-worker-k8s7p",
-            ),
-            ("StatefulSet", "web-0", "web-12", "web-db-0"),
-            ("DaemonSet", "web-x2x9q", "web-k8s7p", "web-7d9c5b-x2x9q"),
-            (
-                "CronJob",
-                "web-2911-x2x9q",
-                "web-2910-k8s7p",
-                "web-db-2910-k8s7p",
-            ),
-            ("Pod", "web.a", "web.a", "web-a"),
-        ] {
-            let names = pod_names(&ObjectRef::new(kind, "shop", "web"), pod);
-            let names = regex::Regex::new(&format!("^(?:{names})$")).unwrap();
-            let matched = [pod, former, other].map(|name| names.is_match(name));
-            assert_eq!(matched, [true, true, false], "{kind}");
-        }
     }
 }

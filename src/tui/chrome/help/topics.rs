@@ -131,6 +131,7 @@ const CAPACITY: Topic = Topic {
     title: "Capacity",
     rows: Rows::Described(&[
         (Act::Open, "its pods or its details"),
+        (Act::Fix, "resize a workload in Git"),
         (Act::WhatIf, "what if more is added"),
         (Act::Filter, "filter the rows"),
         (Act::Save, "save the report"),

@@ -59,6 +59,20 @@ fn capacity_totals_match_by_node_and_by_namespace() {
 }
 
 #[test]
+fn a_dump_has_no_changes_and_says_why() {
+    let review = &json(&["capacity"], 0)["review"];
+    let trends = review["trends"].as_array().unwrap();
+    assert!(!trends.is_empty());
+    for trend in trends {
+        assert!(
+            trend["days"] == 0 && trend["changes"]["7d"].is_null(),
+            "{trend}"
+        );
+    }
+    assert!(output_of(&["capacity"], 0).contains("no history: a dump shows only one moment"));
+}
+
+#[test]
 fn the_what_if_exit_code_follows_the_verdict() {
     assert!(output_of(&["capacity", "--what-if", "2 x small"], 0).starts_with("● GO"));
     assert!(output_of(&["capacity", "--what-if", "2 x 4/50Gi"], 1).starts_with("▲ CAUTION"));

@@ -2,6 +2,7 @@
 
 mod alerts;
 mod history;
+mod review;
 mod routes;
 mod series;
 pub mod servers;

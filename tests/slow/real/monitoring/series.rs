@@ -7,16 +7,26 @@ const DAY: f64 = 86_400.0;
 /// Seconds between samples.
 const INTERVAL: usize = 120;
 /// Samples go on for this many days after the present, so that a slow test still finds them.
-const AHEAD: f64 = 0.02;
+pub const AHEAD: f64 = 0.02;
 
-struct Samples {
+pub struct Samples {
     now: i64,
     text: String,
 }
 
 impl Samples {
+    /// `now` is in seconds since the epoch.
+    pub const fn new(now: i64) -> Self {
+        let text = String::new();
+        Self { now, text }
+    }
+
+    pub fn finish(self) -> String {
+        self.text + "# EOF\n"
+    }
+
     /// Adds a series for a range of days around the present. `value` gets the day.
-    fn add(&mut self, name: &str, labels: &str, days: Range<f64>, value: impl Fn(f64) -> f64) {
+    pub fn add(&mut self, name: &str, labels: &str, days: Range<f64>, value: impl Fn(f64) -> f64) {
         let labels = labels.replace('\'', "\"");
         for offset in ((days.start * DAY) as i64..(days.end * DAY) as i64).step_by(INTERVAL) {
             let value = value(offset as f64 / DAY);
@@ -86,7 +96,7 @@ impl Samples {
     }
 
     /// Adds a file system of 105 GiB, of which 5 are reserved for root.
-    fn volume(&mut self, claim: &str, node: &str, days: Range<f64>, used: impl Fn(f64) -> f64) {
+    pub fn volume(&mut self, claim: &str, node: &str, days: Range<f64>, used: impl Fn(f64) -> f64) {
         let labels = format!(
             "namespace='default',persistentvolumeclaim='{claim}',node='{node}',job='kubelet'"
         );
@@ -197,11 +207,10 @@ impl Samples {
 
 /// Returns all series. `now` is in seconds since the epoch.
 pub fn all(now: i64) -> String {
-    let text = String::new();
-    let mut samples = Samples { now, text };
+    let mut samples = Samples::new(now);
     samples.nodes();
     samples.storage();
     samples.containers();
     samples.ended_alerts();
-    samples.text + "# EOF\n"
+    samples.finish()
 }

@@ -70,6 +70,7 @@ impl Programs {
         command
             .arg("--storage.tsdb.path")
             .arg(folder.join("prometheus"));
+        command.arg("--storage.tsdb.retention.time=100d");
         command.arg("--rules.alert.resend-delay=1s");
         start(command, folder, "prometheus", config).await
     }

@@ -17,6 +17,7 @@ use crate::{
         },
         lookup::controller_logs,
     },
+    inventory::Inventory,
 };
 
 /// Number of self-heal syncs of the same revision that indicates a conflict.
@@ -254,8 +255,8 @@ pub(crate) fn last_writer(
 }
 
 /// Returns the autoscalers that target a workload.
-pub(crate) fn scalers(cx: &Context<'_>, target: &ObjectRef) -> Vec<Arc<Custom>> {
-    let of_kind = |kind| cx.inventory().custom(kind);
+pub(crate) fn scalers(inventory: &Inventory, target: &ObjectRef) -> Vec<Arc<Custom>> {
+    let of_kind = |kind| inventory.custom(kind);
     let all = SCALERS.into_iter().filter_map(of_kind);
     let in_namespace = all.flat_map(|all| all.in_namespace(&target.key.namespace));
     let scales_target = |scaler: &&Arc<Custom>| {
@@ -268,7 +269,7 @@ pub(crate) fn scalers(cx: &Context<'_>, target: &ObjectRef) -> Vec<Arc<Custom>> 
 
 /// Returns the autoscaler of a resource, from the cluster or from the same Application.
 fn scaler_of(cx: &Context<'_>, app: &App, target: &AppResource) -> Option<ObjectRef> {
-    let live = scalers(cx, &target.reference());
+    let live = scalers(cx.inventory(), &target.reference());
     live.first().map(|scaler| scaler.reference()).or_else(|| {
         if !matches!(&*target.kind, "Deployment" | "StatefulSet") {
             return None;

@@ -72,7 +72,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, workload: &Arc<Workload>) -> bool {
     let Some(history) = sets.values().max_by_key(|history| history.count()) else {
         return false;
     };
-    let scalers = drift::scalers(cx, &object);
+    let scalers = drift::scalers(cx.inventory(), &object);
     let scaler_events: Vec<&Arc<Event>> = scalers
         .iter()
         .flat_map(|scaler| cx.events(&scaler.kind, &**scaler))
