@@ -130,7 +130,7 @@ impl CapacityLog {
         lines.drain(unknown..unknown.max(lines.len().saturating_sub(MAX_DAYS)));
         let text = lines
             .into_iter()
-            .flat_map(|(_, line)| line.into_iter().chain([b'\n']));
+            .flat_map(|(_, line)| line.into_iter().chain(*b"\n"));
         text_file::replace(&self.path, Vec::from_iter(text), Mode::Fixed(0o600))
     }
 }

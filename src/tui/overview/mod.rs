@@ -96,6 +96,7 @@ pub(super) fn shown_panes(app: &App) -> Vec<usize> {
     };
     let is_shown = |number: &usize| match *number {
         INCIDENTS => true,
+        STORAGE => may_have(Kind::Claim) || may_have(Kind::StorageClass),
         ARGO_CD => is_configured(source_status::argo) || may_have(Kind::App),
         VMS => may_have(Kind::Vm),
         PROXMOX => is_configured(source_status::proxmox) || !inventory.proxmox.is_empty(),
