@@ -295,6 +295,8 @@ fn dialog_of_removing_the_guard() {
     let mut session = Session::open("");
     assert_eq!(session.command(&["volumes", "guard", "--yes"]).end().0, 0);
     let screen = &mut session.screen;
+    // Good news comes after all the faults of the lab.
+    screen.resize(120, 130);
     screen.wait("new PVCs are guarded");
     screen.resize(24, 80);
     screen.row("pv", "plex-config");
