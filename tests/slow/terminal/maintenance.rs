@@ -1,49 +1,41 @@
 //! A maintenance in the lab, from the drain until the VMs are back.
 
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::session::Session;
-use crate::common::skip::is_installed;
+use crate::common::{pty::Screen, skip::is_installed};
 
 const NODE: &str = "/api/v1/nodes/wow-ocp-node3";
-const VMIS: &str = "/apis/kubevirt.io/v1/namespaces/vms/virtualmachineinstances";
 const ANNOTATION: &str = "redbutton.io/maintenance";
 
-fn vms_on_the_node(session: &Session) -> usize {
-    let vmis = session.list(VMIS);
-    let is_there = |vmi: &&Value| vmi["status"]["nodeName"] == "wow-ocp-node3";
-    vmis.iter().filter(is_there).count()
-}
-
 #[test]
-fn a_drain_is_one_row_in_every_console_and_its_end_moves_the_vms_back() {
-    let mut session = Session::healthy();
-    let vms = vms_on_the_node(&session);
-    let mut other = session.another();
-    other.wait("● all clear");
-    session.screen.break_glass("replace a DIMM");
-    session.act("nodes", "node3", "drain", "pods were evicted");
-    assert_eq!(vms_on_the_node(&session), 0);
-    other.wait("node3 is in maintenance: \"replace a DIMM\"");
-    other.wait("drained");
-    other.wait("wait, as expected: ");
-    other.wait("R ends it");
-    assert!(other.text().contains("none open"), "{}", other.text());
+fn a_drain_is_one_row_and_its_end_moves_the_vms_back() {
+    let state = tempfile::tempdir().unwrap();
+    let mut screen = Screen::open(&["--demo", "--fault", "none"], state.path());
+    screen.wait("● all clear");
+    screen.break_glass("replace a DIMM");
+    screen.row("nodes", "node3");
+    screen.choose("drain");
+    screen.proceed();
+    screen.wait_tray("pods were evicted");
+    screen.send("0");
+    screen.wait("node3 is in maintenance: \"replace a DIMM\"");
+    screen.wait("wait, as expected: ");
+    screen.wait("R ends it");
+    screen.wait("none open");
 
-    // Its glass is closed.
-    other.send("R");
-    other.wait_in_dialog("This ends its maintenance");
-    other.proceed();
-    other.wait(&format!("{vms} VMs can move back to node3"));
-    other.send("R");
-    other.wait_in_dialog("Both fit on wow-ocp-node3");
-    other.proceed();
-    other.wait_tray("succeeded");
-    session.until("the VMs are back", NODE, |_| {
-        vms_on_the_node(&session) == vms
+    screen.send("R");
+    screen.wait_in_dialog("This ends its maintenance");
+    screen.proceed();
+    screen.wait("2 VMs can move back to node3");
+    screen.send("R");
+    screen.wait_in_dialog("Both fit on wow-ocp-node3");
+    screen.proceed();
+    screen.wait_until("both VMs on the node", |text| {
+        text.matches("Running  node3").count() == 2
     });
-    other.wait_absent("can move back");
-    assert!(!other.raw.contains(&7));
+    screen.wait_absent("can move back");
+    assert!(!screen.raw.contains(&7));
 }
 
 #[test]

@@ -2,7 +2,6 @@
 
 use std::{path::PathBuf, time::Instant};
 
-use redbutton::internal::lab::{Options, start};
 use serde_json::Value;
 use tokio::runtime::Runtime;
 
@@ -56,27 +55,7 @@ impl Session {
         Self::start(runtime, world, config, arguments)
     }
 
-    /// Like `open`, on a lab without faults.
-    pub fn healthy() -> Self {
-        let runtime = Runtime::new().unwrap();
-        let options = Options {
-            faults: Some(Vec::new()),
-            ..Options::default()
-        };
-        let lab = runtime.block_on(start(&options)).unwrap();
-        let world = runtime.block_on(World::on(lab.into()));
-        let mut session = Self::spawn(runtime, world, "", &[]);
-        session.screen.wait("● all clear");
-        session
-    }
-
     fn start(runtime: Runtime, world: World, config: &str, arguments: &[&str]) -> Self {
-        let mut session = Self::spawn(runtime, world, config, arguments);
-        session.screen.wait("blocks ");
-        session
-    }
-
-    fn spawn(runtime: Runtime, world: World, config: &str, arguments: &[&str]) -> Self {
         let file = world.folder.path().join("config.toml");
         let base = std::fs::read_to_string(&file).unwrap();
         std::fs::write(
@@ -85,7 +64,8 @@ impl Session {
         )
         .unwrap();
         let state = tempfile::tempdir().unwrap();
-        let screen = screen(&world, &state, arguments);
+        let mut screen = screen(&world, &state, arguments);
+        screen.wait("blocks ");
         Self {
             runtime,
             world,
