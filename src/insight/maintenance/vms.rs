@@ -3,7 +3,10 @@
 use super::Record;
 use crate::{
     domain::{Node, Vmi},
-    insight::vm_fate::{VmRequest, VmState},
+    insight::{
+        upgrades::node_update::cordoned_since,
+        vm_fate::{VmRequest, VmState},
+    },
     inventory::Inventory,
 };
 
@@ -15,7 +18,9 @@ pub(crate) fn former_node<'a>(inventory: &'a Inventory, vmi: &Vmi) -> Option<&'a
     let (node, _) = records
         .filter(|(_, record)| record.forecast.vms.contains(&name))
         .max_by_key(|(_, record)| record.since)?;
-    (!node.unschedulable && vmi.node != *node.meta.name()).then_some(node)
+    // The taint outlasts the cordon by a moment.
+    let takes_pods = !node.unschedulable && cordoned_since(node).is_none();
+    (takes_pods && vmi.node != *node.meta.name()).then_some(node)
 }
 
 /// Returns the VMs that can migrate back to a node.
