@@ -67,7 +67,7 @@ pub(crate) fn open_undo(app: &mut App, undo: Undo) {
 
 /// Opens the fix that gives a container the request or the limit that its peak calls for.
 pub(crate) fn open_resize(app: &mut App, resize: &Resize) {
-    if let Some((values, reason)) = resize.patch() {
+    if let Some((values, reason)) = resize.new_values() {
         let title = format!("{}: {}", resize.workload.short(), resize.describe());
         let problem = Problem::Values(resize.workload.clone(), values, reason);
         resume_or_begin(app, Fix::new(title, problem, None));

@@ -119,7 +119,7 @@ impl Resize {
     }
 
     /// Returns the values of the patch and the reason for them, if there is one.
-    pub(crate) fn patch(&self) -> Option<(Vec<FieldValue>, String)> {
+    pub(crate) fn new_values(&self) -> Option<(Vec<FieldValue>, String)> {
         let new = self.in_manifest(self.proposed.ok()?);
         let values = self.assignments().into_iter();
         let values = values.map(|(path, value)| FieldValue {

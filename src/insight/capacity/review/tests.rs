@@ -179,7 +179,7 @@ fn a_request_is_lowered_only_far_above_a_peak_of_a_week() {
 #[test]
 fn a_limit_is_raised_without_its_implied_request() {
     let found = resizes(database(json!({"limits": {"memory": "4Gi"}})), 3.7, 1);
-    let (values, reason) = found[0].patch().unwrap();
+    let (values, reason) = found[0].new_values().unwrap();
     let values = Vec::from_iter(values.iter().map(|one| one.value.as_str().unwrap()));
     assert_eq!(values, ["5Gi", "4Gi"]);
     assert!(reason.contains("peaked at 3.7 Gi in 1 day"), "{reason}");
@@ -197,7 +197,7 @@ fn an_autoscaler_an_operator_and_an_oom_kill_leave_no_patch() {
     for (objects, word) in [(scaled, "autoscaler"), (owned, "operator"), (killed, "OOM")] {
         let found = resizes(objects, 1.0, 30);
         assert!(found[0].proposed.unwrap_err().contains(word), "{found:?}");
-        assert_eq!((found[0].patch(), found[0].command()), (None, None));
+        assert_eq!((found[0].new_values(), found[0].command()), (None, None));
     }
 }
 
