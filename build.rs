@@ -7,14 +7,9 @@ use std::{collections::BTreeSet, env, fs, io, path::Path, process::Command};
 /// merging identical functions needs a linker such as LLD.
 const LINKER_OPTIONS: [&str; 2] = ["-Wl,-z,pack-relative-relocs", "-Wl,--icf=all"];
 
-/// A linker script that sorts this crate's functions by name. Linux maps code in blocks, so a module
-/// that does not run, such as the lab, stays out of memory only if its functions lie together.
-const FUNCTION_ORDER: &str =
-    "SECTIONS { .text.sorted : { *(SORT_BY_NAME(.text.*redbutton*)) } } INSERT AFTER .text;";
-
 fn main() -> io::Result<()> {
     if variable("PROFILE")? == "release" && variable("TARGET")? == variable("HOST")? {
-        write("order.ld", FUNCTION_ORDER)?;
+        write("order.ld", &function_order()?)?;
         let script = format!("-T{}/order.ld", variable("OUT_DIR")?);
         for option in LINKER_OPTIONS.into_iter().chain([script.as_str()]) {
             if is_supported(option)? {
@@ -26,6 +21,37 @@ fn main() -> io::Result<()> {
     write("causes.rs", &constants(&runbooks))?;
     write("runbooks.toml", &runbooks)?;
     write("commands.toml", &join("assets/commands")?)
+}
+
+/// Returns a linker script that groups this crate's functions by module. Linux maps code in blocks, so a
+/// module that does not run, such as the lab, stays out of memory only if its functions lie together.
+fn function_order() -> io::Result<String> {
+    // A symbol has the path of its module, with the length of each name before it.
+    let mut patterns = Vec::new();
+    for layer in folders(Path::new("src"))? {
+        let path = format!("redbutton{}{layer}", layer.len());
+        let modules = folders(&Path::new("src").join(layer))?.into_iter();
+        patterns.extend(modules.map(|module| format!("{path}{}{module}", module.len())));
+        patterns.push(path);
+    }
+    patterns.push("redbutton".into());
+    let groups = patterns.iter().map(|path| format!("*(.text.*{path}*)"));
+    let groups = Vec::from_iter(groups).join(" ");
+    Ok(format!(
+        "SECTIONS {{ .text.grouped : {{ {groups} }} }} INSERT AFTER .text;"
+    ))
+}
+
+/// Returns the names of the folders in `parent`.
+fn folders(parent: &Path) -> io::Result<BTreeSet<String>> {
+    let mut names = BTreeSet::new();
+    for entry in fs::read_dir(parent)? {
+        let entry = entry?;
+        if entry.file_type()?.is_dir() {
+            names.insert(entry.file_name().to_string_lossy().into_owned());
+        }
+    }
+    Ok(names)
 }
 
 /// Whether an empty program can be linked with an option, and then runs.
