@@ -96,7 +96,7 @@ impl Slot<'_> {
         let steps = self.demand.steps[..=self.step].windows(2);
         let worths = steps.map(|pair| {
             let per_row = match pair[1].0 {
-                Need::Least | Need::Urgent => 3,
+                Need::Least | Need::Urgent => 6,
                 Need::Summary => 2,
                 Need::Whole => 1,
                 Need::Detail | Need::Rest => 0,
@@ -196,6 +196,18 @@ mod tests {
             let list = asking(Need::Whole, lines);
             assert_eq!(heights(&[(Top, &charts), (Left, &list)]), expected);
         }
+    }
+
+    #[test]
+    fn a_few_problems_are_worth_more_than_the_healthy_rows_that_they_displace() {
+        let incidents = asking(Need::Urgent, 22).up_to(Need::Detail, 28);
+        let storage = asking(Need::Urgent, 8);
+        let guests = asking(Need::Summary, 28);
+        let score = |region| {
+            let panes = [(Left, &incidents), (region, &storage), (Right, &guests)];
+            share(&panes, ROOM).unwrap().score
+        };
+        assert!(score(Right) > score(Left));
     }
 
     #[test]
