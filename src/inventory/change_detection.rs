@@ -1,6 +1,8 @@
 //! Detects whether an update changes anything. Sources often report unchanged state, and that must
 //! not trigger a redraw or a diagnosis.
 
+use serde_json::Value;
+
 use super::{Inventory, ObjectChange, SourceState, SourceStatus, Update};
 use crate::domain::{
     ContainerState, ContainerStatus, Custom, Freshness, Guest, Kind, Node, NodeUsage, Object, Pod,
@@ -12,6 +14,15 @@ const RECURRING_COUNT: i32 = 6;
 
 /// An event that recurs after this many seconds had stopped in between, so it counts as a change.
 const RECURRENCE_GAP_SECS: i64 = 600;
+
+/// The conditions of a working autoscaler, between which it goes back and forth with the load.
+const LOAD_REASONS: [&str; 5] = [
+    "ReadyForNewScale",
+    "ScaleDownStabilized",
+    "ScaleUpStabilized",
+    "DesiredWithinRange",
+    "TooFewReplicas",
+];
 
 /// The effect of an update on the inventory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -211,6 +222,9 @@ impl Inventory {
             if let Some(load) = rest.body.pointer_mut("/status/currentMetrics") {
                 load.take();
             }
+            if let Some(Value::Array(conditions)) = rest.body.pointer_mut("/status/conditions") {
+                conditions.retain(|one| !LOAD_REASONS.iter().any(|load| one["reason"] == *load));
+            }
             rest
         };
         let old = || self.custom(&new.kind)?.get(&new.meta.key);
@@ -279,8 +293,9 @@ mod tests {
     #[test]
     fn the_load_of_an_autoscaler_is_shown_but_not_diagnosed() {
         let mut inventory = Inventory::new();
-        let mut put = |load: u32, replicas: u32| {
-            let status = serde_json::json!({"currentMetrics": [load], "desiredReplicas": replicas});
+        let mut put = |load: u32, replicas: u32, reason: &str| {
+            let status = serde_json::json!({"currentMetrics": [load], "desiredReplicas": replicas,
+                "conditions": [{"type": "AbleToScale", "reason": reason}]});
             let autoscaler = Custom {
                 kind: Kind::Autoscaler.as_str().into(),
                 body: serde_json::json!({"status": status}),
@@ -291,10 +306,11 @@ mod tests {
             ))]));
             (inventory.version(), inventory.facts())
         };
-        assert_eq!(
-            [put(40, 1), put(45, 1), put(90, 2)],
-            [(1, 1), (2, 1), (3, 2)]
-        );
+        assert_eq!(put(40, 1, "ReadyForNewScale"), (1, 1));
+        assert_eq!(put(35, 1, "ScaleDownStabilized"), (2, 1));
+        assert_eq!(put(90, 2, "ReadyForNewScale"), (3, 2));
+        assert_eq!(put(90, 2, "FailedGetScale"), (4, 3));
+        assert_eq!(put(90, 2, "ReadyForNewScale"), (5, 4));
     }
 
     #[test]
