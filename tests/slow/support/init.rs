@@ -23,23 +23,22 @@ pub fn answer(screen: &mut Screen, answers: &[(&str, &str)]) {
 /// Gives these answers wherever their questions come, and skips every other one. Returns all the output.
 pub fn answer_only(screen: &mut Screen, answers: &[(&str, &str)]) -> String {
     const END: &str = "Next: `redbutton doctor`";
-    let last_line = |text: &str| text.trim_end().lines().next_back().map(str::to_owned);
+    let mut answered = String::new();
     loop {
-        screen.wait_until("a question or the end", |text| {
-            text.contains(END) || text.trim_end().ends_with("]:")
+        // Once a line of progress is erased, the last line is again the question that has its answer.
+        screen.wait_until("a new question or the end", |text| {
+            let text = text.trim_end();
+            text.contains(END) || text.ends_with("]:") && !answered.ends_with(text)
         });
-        let before = screen.text();
-        if before.contains(END) {
+        answered = screen.text().trim_end().to_owned();
+        if answered.contains(END) {
             return screen.end().1;
         }
-        let question = last_line(&before).unwrap();
+        let question = answered.lines().next_back().unwrap();
         let known = answers.iter().find(|(part, _)| question.contains(part));
         screen.send(&format!(
             "{}\r",
             known.map_or("skip", |(_, answer)| *answer)
         ));
-        screen.wait_until("the next line", |text| {
-            last_line(text).is_some_and(|line| !line.starts_with(&question))
-        });
     }
 }
