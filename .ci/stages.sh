@@ -21,6 +21,7 @@ stages() {
         timed "$name" 2>"$LOGS/$name.time" &
         wait $! && result=passed || result=FAILED
         [ "$result" = passed ] && grep -q '^SKIPPED the real' "$LOGS/$name.log" && result=skipped
+        [ "$result" = passed ] && grep -q '^OUT OF TIME' "$LOGS/$name.log" && result=unfinished
         echo "$name $result $started $(cat "$LOGS/$name.time")" >>"$RESULTS"
         printf '== %s %s\n%s\n' "$name" "$result" "$(cat "$LOGS/$name.log")"
     done
@@ -30,7 +31,16 @@ stages() {
 timed() {
     local TIMEFORMAT='%0R %0U %0S'
     set +e
-    time { (set -e && "stage_$1") </dev/null &>"$LOGS/$1.log"; }
+    time { (set -e && unless_late "stage_$1") </dev/null &>"$LOGS/$1.log"; }
+}
+
+# Usage: unless_late COMMAND
+unless_late() {
+    if [ -n "${REDBUTTON_DEADLINE:-}" ] && ((EPOCHSECONDS >= REDBUTTON_DEADLINE)); then
+        echo "OUT OF TIME: the stage has not run"
+    else
+        "$1"
+    fi
 }
 
 has_passed() {
@@ -45,7 +55,7 @@ all_passed() {
 
 print_results() {
     local name result started took user system
-    local row='%-8s %-8s %6s %6s %6s\n'
+    local row='%-8s %-10s %6s %6s %6s\n'
     while read -r name _; do
         if [ "$name" = test ]; then
             test_times test | awk '$1 > 10' | print_times "Tests of the first tier that took over ten seconds:"
